@@ -1,5 +1,6 @@
 // Holds docs/formats.md to what the code does: its examples are read from the page itself.
 #include "base/batch/filter.h"
+#include "base/varint.h"
 #include "gtest/gtest.h"
 #include "storage/data_directory.h"
 #include "storage/journal/journal_file.h"
@@ -29,14 +30,10 @@ TEST(StorageFormatsTest, SmallFiles) {
   EXPECT_EQ(*DecodeLogStart(FormatExample("log-start")), Offset(4711));
 }
 
+// Replicas compare batches by it, so it's still computed as in a bind entry.
 TEST(StorageFormatsTest, Binding) {
-  BatchHeader header;
-  header.base_offset = Offset(1000);
-  header.leader_epoch = LeaderEpoch(7);
-  header.crc = 0xcc2fe0dc;
-  std::string entry;
-  AppendBindEntry(MakeBindEntry(ExamplePartition(), header, Offset(990)), &entry);
-  EXPECT_EQ(entry, FormatExample("bind-entry"));
+  EXPECT_EQ(BindingOf(ExamplePartition(), Offset(1000), LeaderEpoch(7), 0xcc2fe0dc),
+            LoadBigEndian<uint32_t>(&FormatExample("bind-entry").at(12)));
 }
 
 LogKey ExampleKey() { return {ExamplePartition(), 0x5a17c0de, Offset(990)}; }
@@ -59,10 +56,14 @@ TEST(StorageFormatsTest, SealedFrames) {
   EXPECT_EQ(SealFrame(ExampleKey(), FormatExample("log-start")), FormatExample("sealed-log-start"));
   EXPECT_EQ(SealFrame(ExampleKey(), FormatExample("time-index"), {{Offset(1000), 2}, 20'000}),
             FormatExample("sealed-time-index"));
+  EXPECT_EQ(UnsealFrame(ExampleKey(), FormatExample("sealed-log-start")),
+            FormatExample("log-start"));
+  EXPECT_EQ(UnsealFrame(ExampleKey(), FormatExample("log-start")), "");
 }
 
 TEST(StorageFormatsTest, History) {
-  LogHistory history{ExampleKey(), Offset(900), LeaderEpoch(5)};
+  LogHistory history{
+      .key = ExampleKey(), .latest_epoch = LeaderEpoch(5), .plain_start = Offset(900)};
   history.epochs.Assign(LeaderEpoch(5), Offset(900));
   HistoryEnd end;
   std::string file = EncodeHistory(history, &end);
@@ -71,6 +72,9 @@ TEST(StorageFormatsTest, History) {
   const LogHistory decoded = DecodeHistory(FormatExample("history"), &end).value();
   EXPECT_EQ(decoded.epochs.At(Offset(999)), LeaderEpoch(5));
   EXPECT_EQ(decoded.latest_epoch, LeaderEpoch(7));
+  EXPECT_EQ(decoded.key.sealed_from, Offset(990));
+  EXPECT_EQ(decoded.plain_start, Offset(900));
+  EXPECT_FALSE(decoded.is_converted());
 }
 
 TEST(StorageFormatsTest, Salt) {
@@ -93,6 +97,15 @@ TEST(StorageFormatsTest, Indexes) {
   EXPECT_EQ(EncodeFrame(FileKind::kTimeIndex, index.EncodeTimes()), FormatExample("time-index"));
 }
 
+// A checkpoint from before seals is still read. Its body lacks only the last parts.
+void ExpectCheckpointToContinue(const std::string& example, const LogState& state) {
+  const std::string former = FormatExample(example);
+  const std::string frame = UnsealFrame(state.key, EncodeLogCheckpoint(state));
+  EXPECT_TRUE(DecodeFrame(FileKind::kLogCheckpoint, frame)
+                  .value()
+                  .starts_with(DecodeFrame(FileKind::kLogCheckpoint, former).value()));
+}
+
 TEST(StorageFormatsTest, Checkpoint) {
   BatchHeader header;
   header.base_offset = Offset(1000);
@@ -111,7 +124,7 @@ TEST(StorageFormatsTest, Checkpoint) {
   state.end = segment.end;
   state.high_watermark = Offset(1001);
   state.segments.push_back(std::move(segment));
-  EXPECT_EQ(EncodeLogCheckpoint(state), FormatExample("checkpoint"));
+  ExpectCheckpointToContinue("checkpoint", state);
   const auto decoded = DecodeLogCheckpoint(FormatExample("checkpoint"));
   ASSERT_TRUE(decoded.ok()) << decoded.status();
   EXPECT_EQ(decoded->end, Offset(1002));
@@ -120,10 +133,9 @@ TEST(StorageFormatsTest, Checkpoint) {
 
   state.key = ExampleKey();
   state.undecided = {{Offset(1000), Offset(1001)}};
-  std::string sealed = FormatExample("sealed-checkpoint");
+  const std::string sealed = FormatExample("sealed-checkpoint");
   EXPECT_EQ(EncodeLogCheckpoint(state), sealed);
-  ASSERT_TRUE(UnsealFrame(state.key, &sealed));
-  EXPECT_EQ(DecodeLogCheckpoint(sealed).value().undecided, state.undecided);
+  EXPECT_EQ(DecodeLogCheckpoint(UnsealFrame(state.key, sealed)).value().undecided, state.undecided);
 }
 
 TEST(StorageFormatsTest, Transactions) {
@@ -142,7 +154,7 @@ TEST(StorageFormatsTest, Transactions) {
   append(DataOf(PairOf(4711, 3), 10, 9).bytes);
   append(AbortOf(PairOf(4711, 4), 9).bytes);
   EXPECT_EQ(EncodeAbortedFile(state.segments.back()), FormatExample("aborted-index"));
-  EXPECT_EQ(EncodeLogCheckpoint(state), FormatExample("checkpoint-transactions"));
+  ExpectCheckpointToContinue("checkpoint-transactions", state);
   const auto decoded = DecodeLogCheckpoint(FormatExample("checkpoint-transactions"));
   ASSERT_TRUE(decoded.ok()) << decoded.status();
   EXPECT_EQ(decoded->transactions.LastStable(Offset(1001)).offset, Offset(1000));

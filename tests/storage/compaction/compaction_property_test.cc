@@ -10,7 +10,7 @@
 #include "storage/compaction/offset_map.h"
 #include "tests/sim/sim_file_system.h"
 #include "tests/storage/compaction/compaction_model.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 
 namespace catamaran::storage {
 namespace {
@@ -31,7 +31,7 @@ struct Writer {
 class CompactionStory {
  public:
   explicit CompactionStory(uint64_t seed)
-      : form_(FormOfSeed(seed)), random_(seed), disk_(seed + 1), h_(disk_, RandomConfig(random_)) {
+      : random_(seed), disk_(seed + 1), h_(disk_, RandomConfig(random_)) {
     model_.delete_retention_ms = h_config_.delete_retention_ms;
     if (random_.OneIn(3)) SetOffsetMapBytesMax(24 * random_.Between(4, 40));
   }
@@ -41,7 +41,6 @@ class CompactionStory {
     ASSERT_TRUE(h_.Open().ok());
     for (int step = 0; step < kCompactionSteps && !testing::Test::HasFailure(); ++step) {
       SCOPED_TRACE(testing::Message() << "step " << step);
-      if (random_.OneIn(30)) MaybeUpgrade(form_, h_);
       Step();
       ASSERT_FALSE(HasAside(disk_)) << "a crash needs no operator";
     }
@@ -50,7 +49,7 @@ class CompactionStory {
 
  private:
   LogConfig RandomConfig(Random& random) {
-    LogConfig config = InForm(form_);
+    LogConfig config = Salted();
     config.compact = true;
     config.delete_old_segments = false;
     config.segment_bytes = random.Between(300, 3'000);
@@ -265,7 +264,6 @@ class CompactionStory {
     EXPECT_GE(copy.log().tombstones_complete_from(), h_.log().tombstones_complete_from());
   }
 
-  const LogForm form_;
   Random random_;
   SimFileSystem disk_;
   LogConfig h_config_;
@@ -292,10 +290,6 @@ TEST(CompactionPropertyTest, RandomOperations) {
 
 // ---- a crash at every operation ----
 
-class CompactionCrashTest : public testing::TestWithParam<LogForm> {};
-INSTANTIATE_TEST_SUITE_P(Forms, CompactionCrashTest, testing::ValuesIn(kLogForms),
-                         testing::PrintToStringParamName());
-
 // Appends, and compacts twice; the second time tombstones go. False when it was cut short.
 bool Script(SimFileSystem& disk, LogHarness& h, CompactionModel* model) {
   if (!h.Open().ok()) return false;
@@ -307,7 +301,6 @@ bool Script(SimFileSystem& disk, LogHarness& h, CompactionModel* model) {
            round == 1 ? std::nullopt : std::optional<std::string>("1")}};
       const Offset base = h.log().end();
       model->Append(base, records, h.now);
-      if (round == 1 && i == 2) MaybeUpgrade(CompactionCrashTest::GetParam(), h);
       const LeaderEpoch epoch(static_cast<int32_t>(base.value() / 14));
       if (!h.Append(MakeKeyedBatch(records), epoch).ok()) return false;
     }
@@ -318,7 +311,7 @@ bool Script(SimFileSystem& disk, LogHarness& h, CompactionModel* model) {
 }
 
 LogConfig ScriptConfig() {
-  LogConfig config = InForm(CompactionCrashTest::GetParam());
+  LogConfig config = Salted();
   config.compact = true;
   config.delete_old_segments = false;
   config.segment_bytes = 600;
@@ -353,8 +346,7 @@ void CrashEverywhere(SimCrash crash,
         now = h.now;
       }
       disk.Restart(crash);
-      if (meanwhile != nullptr)
-        meanwhile(disk, at * 3 + static_cast<uint64_t>(CompactionCrashTest::GetParam()));
+      if (meanwhile != nullptr) meanwhile(disk, at);
       LogHarness after(disk, ScriptConfig());
       after.now = now;
       const absl::Status opened = after.Open();
@@ -374,19 +366,19 @@ void CrashEverywhere(SimCrash crash,
   }
 }
 
-TEST_P(CompactionCrashTest, PowerLossAtEveryOperation) {
+TEST(CompactionCrashTest, PowerLossAtEveryOperation) {
   CrashEverywhere(SimCrash::kPowerLoss, nullptr);
 }
-TEST_P(CompactionCrashTest, ProcessDeathAtEveryOperation) {
+TEST(CompactionCrashTest, ProcessDeathAtEveryOperation) {
   CrashEverywhere(SimCrash::kProcessOnly, nullptr);
 }
-TEST_P(CompactionCrashTest, ProcessDeathThatLosesTheCheckpoint) {
+TEST(CompactionCrashTest, ProcessDeathThatLosesTheCheckpoint) {
   CrashEverywhere(SimCrash::kProcessOnly, [](SimFileSystem& disk, uint64_t) {
     disk.Remove("topic-3/checkpoint").IgnoreError();
   });
 }
 // What a start without the checkpoint removes mustn't be missed by the next one, which can read it.
-TEST_P(CompactionCrashTest, ACheckpointThatCannotBeReadOnceAndADeathInThatStart) {
+TEST(CompactionCrashTest, ACheckpointThatCannotBeReadOnceAndADeathInThatStart) {
   for (SimCrash second : {SimCrash::kProcessOnly, SimCrash::kPowerLoss}) {
     CrashEverywhere(SimCrash::kProcessOnly, [second](SimFileSystem& disk, uint64_t chance) {
       disk.FailNext(sim::SimDiskOperation::kRead, 1, "topic-3/checkpoint");

@@ -6,7 +6,7 @@
 #include "storage/segment/cache_pool.h"
 #include "tests/sim/sim_file_system.h"
 #include "tests/storage/compaction/compaction_model.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 
 namespace catamaran::storage {
 namespace {
@@ -23,9 +23,9 @@ LogConfig Compacted() {
   return config;
 }
 
-class CompactionTest : public testing::TestWithParam<LogForm> {
+class CompactionTest : public testing::Test {
  protected:
-  explicit CompactionTest(LogConfig config = Compacted()) : h_(disk_, InForm(GetParam(), config)) {
+  explicit CompactionTest(LogConfig config = Compacted()) : h_(disk_, Salted(config)) {
     model_.delete_retention_ms = config.delete_retention_ms;
     EXPECT_TRUE(h_.Open().ok());
   }
@@ -34,7 +34,6 @@ class CompactionTest : public testing::TestWithParam<LogForm> {
     const Offset base = h_.log().end();
     const auto appended = h_.Append(MakeKeyedBatch(records, options));
     EXPECT_TRUE(appended.ok()) << appended.status();
-    MaybeUpgrade(GetParam(), h_);
     model_.Append(base, records, h_.now,
                   options.transactional ? options.producer_id : kNoProducerId);
     return base;
@@ -72,10 +71,8 @@ class CompactionTest : public testing::TestWithParam<LogForm> {
   LogHarness h_;
   CompactionModel model_;
 };
-INSTANTIATE_TEST_SUITE_P(Forms, CompactionTest, testing::ValuesIn(kLogForms),
-                         testing::PrintToStringParamName());
 
-TEST_P(CompactionTest, KeepsTheLastValueOfEachKeyWhereItIs) {
+TEST_F(CompactionTest, KeepsTheLastValueOfEachKeyWhereItIs) {
   for (int i = 0; i < 30; ++i) {
     Append({{"a", "a" + std::to_string(i)}, {"b" + std::to_string(i % 3), std::to_string(i)}});
   }
@@ -105,7 +102,7 @@ TEST_P(CompactionTest, KeepsTheLastValueOfEachKeyWhereItIs) {
   EXPECT_EQ(segments, 1);
 }
 
-TEST_P(CompactionTest, LeavesASegmentAloneInWhichNothingChanges) {
+TEST_F(CompactionTest, LeavesASegmentAloneInWhichNothingChanges) {
   for (int i = 0; i < 8; ++i) {
     Append({{"k" + std::to_string(i), std::string(500, 'v')}});
   }
@@ -119,7 +116,7 @@ TEST_P(CompactionTest, LeavesASegmentAloneInWhichNothingChanges) {
   }
 }
 
-TEST_P(CompactionTest, TombstonesStayTheirTime) {
+TEST_F(CompactionTest, TombstonesStayTheirTime) {
   Append({{"k", "1"}});
   const Offset tombstone = Append({{"k", std::nullopt}});
   Compact();
@@ -137,7 +134,7 @@ TEST_P(CompactionTest, TombstonesStayTheirTime) {
   EXPECT_EQ(h_.log().tombstones_complete_from(), tombstone + 1);
 }
 
-TEST_P(CompactionTest, TombstonesStayWhileSomebodyCopies) {
+TEST_F(CompactionTest, TombstonesStayWhileSomebodyCopies) {
   Append({{"k", "1"}});
   const Offset tombstone = Append({{"k", std::nullopt}});
   Compact();
@@ -148,7 +145,7 @@ TEST_P(CompactionTest, TombstonesStayWhileSomebodyCopies) {
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{tombstone.value()});
 }
 
-TEST_P(CompactionTest, DueTombstonesStartOneRun) {
+TEST_F(CompactionTest, DueTombstonesStartOneRun) {
   const auto is_due = [this](Offset copied) {
     const Offset end = h_.log().end();
     auto job = h_.log().TakeCompaction(h_.now, {end, end, copied});
@@ -197,7 +194,7 @@ TEST_P(CompactionTest, DueTombstonesStartOneRun) {
   model_.Check(h_);
 }
 
-TEST_P(CompactionTest, TransactionsCountByTheirEnd) {
+TEST_F(CompactionTest, TransactionsCountByTheirEnd) {
   const ProducerId committer(1), aborter(2), slow(3);
   const auto in = [](ProducerId id, int32_t sequence) {
     return BatchBuilderOptions{.producer_id = id,
@@ -238,7 +235,7 @@ TEST_P(CompactionTest, TransactionsCountByTheirEnd) {
                                            committer.value()}));
 }
 
-TEST_P(CompactionTest, SequencesOutliveTheirRecords) {
+TEST_F(CompactionTest, SequencesOutliveTheirRecords) {
   const auto options = [](int32_t sequence) {
     return BatchBuilderOptions{.producer_id = ProducerId(9),
                                .producer_epoch = ProducerEpoch(2),
@@ -263,7 +260,7 @@ TEST_P(CompactionTest, SequencesOutliveTheirRecords) {
   model_.Check(h_);
 }
 
-TEST_P(CompactionTest, FollowersCopyACompactedLog) {
+TEST_F(CompactionTest, FollowersCopyACompactedLog) {
   for (int i = 0; i < 20; ++i) Append({{"k", std::to_string(i)}, {"l", std::to_string(i)}});
   Append({{"m", std::nullopt}});
   sim::SimFileSystem other(2);
@@ -295,7 +292,7 @@ TEST_P(CompactionTest, FollowersCopyACompactedLog) {
   EXPECT_GT(fresh.log().tombstones_complete_from(), Offset(30));
 }
 
-TEST_P(CompactionTest, ReadsThatWerePlannedBeforeGoOn) {
+TEST_F(CompactionTest, ReadsThatWerePlannedBeforeGoOn) {
   for (int i = 0; i < 20; ++i) Append({{"k", std::to_string(i)}, {"l", std::string(50, 'l')}});
   Finish();
   const size_t handles = FileHandlePool().capacity();
@@ -317,7 +314,7 @@ TEST_P(CompactionTest, ReadsThatWerePlannedBeforeGoOn) {
   TailPool().SetCapacity(kTailCacheBytesDefault);
 }
 
-TEST_P(CompactionTest, GoesOnWhereTheKeysDidNotFit) {
+TEST_F(CompactionTest, GoesOnWhereTheKeysDidNotFit) {
   SetOffsetMapBytesMax(24 * 12);  // nine keys
   for (int round = 0; round < 2; ++round) {
     for (int i = 0; i < 40; ++i) Append({{"k" + std::to_string(i), std::to_string(round)}});
@@ -329,7 +326,7 @@ TEST_P(CompactionTest, GoesOnWhereTheKeysDidNotFit) {
   }
 }
 
-TEST_P(CompactionTest, CompressedAndTimedBatches) {
+TEST_F(CompactionTest, CompressedAndTimedBatches) {
   for (Codec codec : {Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
     Append({{"k", std::string(200, 'x')}, {"only" + std::to_string(int(codec)), "1"}},
            {.codec = codec});
@@ -340,7 +337,7 @@ TEST_P(CompactionTest, CompressedAndTimedBatches) {
   EXPECT_EQ(ParseBatchHeader(batches[0])->max_timestamp, TimestampMs(1'000));
 }
 
-TEST_P(CompactionTest, AFullDiskEndsARunAndNothingElse) {
+TEST_F(CompactionTest, AFullDiskEndsARunAndNothingElse) {
   for (int i = 0; i < 20; ++i) Append({{"k", std::string(100, 'v')}});
   Finish();
   disk_.SetCapacity(disk_.used_bytes() + 200);
@@ -358,7 +355,7 @@ TEST_P(CompactionTest, AFullDiskEndsARunAndNothingElse) {
   }
 }
 
-TEST_P(CompactionTest, DamageIsToldAndNotCopied) {
+TEST_F(CompactionTest, DamageIsToldAndNotCopied) {
   for (int i = 0; i < 20; ++i) Append({{"k", std::string(100, 'v')}});
   Finish();
   auto file = disk_.Open("topic-3/" + SegmentFileName(Offset(0), kLogSuffix), OpenMode::kReadWrite);
@@ -370,7 +367,7 @@ TEST_P(CompactionTest, DamageIsToldAndNotCopied) {
   EXPECT_EQ(byte, 'w') << "nothing was written anew";
 }
 
-TEST_P(CompactionTest, WhatCannotBeReadToItsEndReplacesNothing) {
+TEST_F(CompactionTest, WhatCannotBeReadToItsEndReplacesNothing) {
   Append({{"k", "old"}});
   std::string batch = MakeKeyedBatch({{"k", "new"}, {"l", "new"}});
   StoreBigEndian<int32_t>(batch.data() + 57, 3);  // one more than there are
@@ -388,7 +385,7 @@ TEST_P(CompactionTest, WhatCannotBeReadToItsEndReplacesNothing) {
   EXPECT_EQ(ParseBatchHeader(batches[2])->record_count, 0) << "the others are compacted";
 }
 
-TEST_P(CompactionTest, AStoppedRunLeavesNothingForLong) {
+TEST_F(CompactionTest, AStoppedRunLeavesNothingForLong) {
   const auto unfinished = [this] {
     const std::vector<std::string> files = FilesOf(disk_);
     return std::count_if(files.begin(), files.end(),
@@ -409,7 +406,7 @@ TEST_P(CompactionTest, AStoppedRunLeavesNothingForLong) {
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{38});
 }
 
-TEST_P(CompactionTest, DeletedRecordsMakeRoom) {
+TEST_F(CompactionTest, DeletedRecordsMakeRoom) {
   for (int i = 0; i < 10; ++i) Append({{"k" + std::to_string(i), std::string(60, 'v')}});
   Finish();
   ASSERT_TRUE(h_.DeleteRecords(Offset(3)).ok());
@@ -422,7 +419,7 @@ TEST_P(CompactionTest, DeletedRecordsMakeRoom) {
   EXPECT_EQ(OffsetsOf("k3"), std::vector<int64_t>{3});
 }
 
-TEST_P(CompactionTest, IsDueByShareAndByAge) {
+TEST_F(CompactionTest, IsDueByShareAndByAge) {
   LogConfig config = h_.log().config();
   config.min_cleanable_dirty_ratio = 0.5;
   h_.log().SetConfig(config);
@@ -450,7 +447,7 @@ TEST_P(CompactionTest, IsDueByShareAndByAge) {
 
 // ---- clocks ----
 
-TEST_P(CompactionTest, WithoutAConfirmedClockValuesGoAndDeletionsStay) {
+TEST_F(CompactionTest, WithoutAConfirmedClockValuesGoAndDeletionsStay) {
   Append({{"k", "old"}});
   Append({{"k", std::nullopt}});
   Compact();
@@ -469,7 +466,7 @@ TEST_P(CompactionTest, WithoutAConfirmedClockValuesGoAndDeletionsStay) {
 }
 
 // The doubt comes when a segment without the deletion is written, and about to take over.
-TEST_P(CompactionTest, ARunThatForgetsDeletionsIsGivenUpWhenTheClockIsDoubted) {
+TEST_F(CompactionTest, ARunThatForgetsDeletionsIsGivenUpWhenTheClockIsDoubted) {
   Append({{"k", "old"}});
   Append({{"k", std::nullopt}});
   Compact();
@@ -491,7 +488,7 @@ TEST_P(CompactionTest, ARunThatForgetsDeletionsIsGivenUpWhenTheClockIsDoubted) {
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>());
 }
 
-TEST_P(CompactionTest, ARunThatEndsWithoutAConfirmedClockIsDatedLater) {
+TEST_F(CompactionTest, ARunThatEndsWithoutAConfirmedClockIsDatedLater) {
   h_.log().SetAging(false);
   const TimestampMs right = h_.now + 30 * kOneDay;
   Append({{"k", "old"}});
@@ -512,7 +509,7 @@ TEST_P(CompactionTest, ARunThatEndsWithoutAConfirmedClockIsDatedLater) {
 }
 
 // The clock is set while the last job of a run is under way.
-TEST_P(CompactionTest, AClockThatIsSetAsARunEndsLetsNoDeletionGoEarly) {
+TEST_F(CompactionTest, AClockThatIsSetAsARunEndsLetsNoDeletionGoEarly) {
   Append({{"k", "old"}});
   Append({{"k", std::nullopt}});
   Finish();

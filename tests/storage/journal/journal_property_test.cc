@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "tests/sim/sim_file_system.h"
 #include "tests/storage/journal/journaled_logs.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 
 namespace catamaran::storage {
 namespace {
@@ -19,8 +19,7 @@ constexpr uint64_t kJournalSeeds = 750;
 
 class JournalTrial {
  public:
-  explicit JournalTrial(uint64_t seed)
-      : form_(FormOfSeed(seed)), random_(seed), disk_(seed), keeps_pace_(seed % 2 == 0) {}
+  explicit JournalTrial(uint64_t seed) : random_(seed), disk_(seed), keeps_pace_(seed % 2 == 0) {}
 
   void Run() {
     for (int life = 0; life < 4 && !testing::Test::HasFailure(); ++life) {
@@ -54,10 +53,11 @@ class JournalTrial {
       return Start();
     }
     disk_.SetCrashAfter(0);
-    logs_.emplace(disk_, kJournalBlockBytes << random_.Between(1, 6), random_.Next());
-    logs_->config = InForm(form_, logs_->config);
+    const uint64_t file_bytes = kJournalBlockBytes << random_.Between(1, 6);
+    const uint64_t seed = random_.Next();
+    logs_.emplace(disk_, file_bytes, seed, /*widens=*/random_.OneIn(2));
+    logs_->config.salt = kTestSalt;
     logs_->config.segment_bytes = 50'000;
-    logs_->config.widens_journal = random_.OneIn(2);
     for (auto& [name, expected] : expected_) {
       if (expected.is_deleted) {
         ASSERT_TRUE(RemoveLogDirectory(logs_->journal(), name).ok());
@@ -114,7 +114,6 @@ class JournalTrial {
         random_.OneIn(20) ? 40'000 : 1 + random_.Below(random_.OneIn(2) ? 100 : 3'000);
     const std::string batch = MakeBatch({.value_bytes = bytes, .timestamp = TimestampMs(++clock_)});
     expected.written.push_back(Payload(batch));
-    if (random_.OneIn(15)) MaybeUpgrade(form_, log);
     if (random_.OneIn(10)) epoch_ = LeaderEpoch(epoch_.value() + 1);
     const absl::Status status = log.Append(batch, epoch_).status();
     if (ReasonOf(status) == Reason::kStorageFull) {
@@ -141,7 +140,6 @@ class JournalTrial {
     for (auto& [name, expected] : expected_) expected.is_unknown |= !synced;
   }
 
-  const LogForm form_;
   Random random_;
   sim::SimFileSystem disk_;
   const bool keeps_pace_;  // so that files are retired log by log

@@ -1,5 +1,4 @@
-// The journal under sealed logs: their new epochs, and the signs that an invalid last record
-// leaves.
+// New epochs in the journal, and the signs that an invalid last record leaves.
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,16 +8,16 @@
 #include "storage/segment/checkpoint_file.h"
 #include "tests/sim/sim_file_system.h"
 #include "tests/storage/journal/journaled_logs.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 
 namespace catamaran::storage {
 namespace {
 
 // The log "i" is idle. The journal's first record has "a", "b" and "c", and its last "a" and "b".
-class SealedJournalTest : public testing::Test {
+class JournalSignsTest : public testing::Test {
  protected:
   void SetUp() override {
-    logs_.config = InForm(LogForm::kSealed, logs_.config);
+    logs_.config.salt = kTestSalt;
     for (const std::string& name : names_) ASSERT_TRUE(logs_[name].Open().ok());
     ASSERT_TRUE(logs_["i"].Append(BatchSpec()).ok() && logs_["i"].Close().ok());
     Round({"a", "b", "c"});
@@ -56,7 +55,7 @@ class SealedJournalTest : public testing::Test {
   size_t last_bytes_ = 0;
 };
 
-TEST_F(SealedJournalTest, ANewEpochTakesNoSyncOfItsOwn) {
+TEST_F(JournalSignsTest, ANewEpochTakesNoSyncOfItsOwn) {
   EXPECT_EQ(Round({"a", "b", "c"}), 3u + 2) << "a write for each, and the journal's write and sync";
   const uint64_t size = disk_.Stat("a/history")->size;
   EXPECT_EQ(Round({"a", "b", "c"}, LeaderEpoch(2)), 2 * 3u + 2) << "and a write of each history";
@@ -68,9 +67,9 @@ TEST_F(SealedJournalTest, ANewEpochTakesNoSyncOfItsOwn) {
   EXPECT_EQ(ReadWholeFile(disk_, "a/history", 1 << 20).value(), history);
 }
 
-TEST_F(SealedJournalTest, AnIntactJournalLeavesNoSign) { EXPECT_EQ(SignsOf(journal_), ""); }
+TEST_F(JournalSignsTest, AnIntactJournalLeavesNoSign) { EXPECT_EQ(SignsOf(journal_), ""); }
 
-TEST_F(SealedJournalTest, ATornLastRecordLeavesNoSignInAnIdleLog) {
+TEST_F(JournalSignsTest, ATornLastRecordLeavesNoSignInAnIdleLog) {
   for (size_t kept = 0; kept <= last_bytes_ - kFrameTrailerBytes; ++kept) {
     for (const size_t zeros : {(kJournalBlockBytes - kept) % 512, kJournalBlockBytes - kept}) {
       const std::string signs =
@@ -81,17 +80,17 @@ TEST_F(SealedJournalTest, ATornLastRecordLeavesNoSignInAnIdleLog) {
   }
 }
 
-TEST_F(SealedJournalTest, AFileThatEndsWithinASectorLeavesASignInEveryLog) {
+TEST_F(JournalSignsTest, AFileThatEndsWithinASectorLeavesASignInEveryLog) {
   EXPECT_EQ(SignsOf(journal_.substr(0, 40)), "abci");
 }
 
-TEST_F(SealedJournalTest, AWrongFirstNameInTheLastRecordLeavesASignInEveryLog) {
+TEST_F(JournalSignsTest, AWrongFirstNameInTheLastRecordLeavesASignInEveryLog) {
   std::string damaged = journal_;
   for (const size_t byte : {40, 41}) damaged[kJournalBlockBytes + byte] ^= 1;
   EXPECT_EQ(SignsOf(damaged), "abci");
 }
 
-TEST_F(SealedJournalTest, OneWrongBitInTheLastRecordLeavesASignInEveryLog) {
+TEST_F(JournalSignsTest, OneWrongBitInTheLastRecordLeavesASignInEveryLog) {
   for (size_t bit = 0; bit < last_bytes_ * 8; ++bit) {
     std::string damaged = journal_;
     damaged[kJournalBlockBytes + bit / 8] ^= static_cast<char>(1 << bit % 8);

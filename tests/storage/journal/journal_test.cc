@@ -136,23 +136,6 @@ TEST_F(JournalTest, TheLastRecordOfAFullFileIsNotTakenForTorn) {
   EXPECT_EQ(ReasonOf(LosePower()), Reason::kCorruptLog);
 }
 
-TEST_F(JournalTest, ARetiredRecordOfAPlainLogHasItsBindEntry) {
-  logs_->config.seals = false;
-  for (const std::string& name : names_) (*logs_)[name].log().SetConfig(logs_->config);
-  WriteRounds(kRecordsPerFile);
-  const auto binds = [this] {
-    std::string all;
-    for (const std::string& name : names_) {
-      all += *ReadWholeFile(disk_, name + "/00000000000000000000.bind", 1 << 20);
-    }
-    return all;
-  };
-  const std::string written = binds();
-  PaceRetirement();
-  disk_.Restart();
-  EXPECT_EQ(binds(), written);
-}
-
 TEST_F(JournalTest, WhatAFailedSyncOfOneLogDroppedIsReplayed) {
   WriteRounds(kRecordsPerFile);
   disk_.FailNext(Operation::kSync, 1, "e-3/");
@@ -230,8 +213,8 @@ TEST_F(JournalTest, OneSyncOfAllCoversEveryFileThatWasClosedBefore) {
 }
 
 TEST_F(JournalTest, AFileGrowsWithItsLogsUpToTheBoundAndIsRetiredLogByLog) {
-  logs_->config.widens_journal = true;
-  for (const std::string& name : names_) (*logs_)[name].log().SetConfig(logs_->config);
+  logs_.emplace(files_, kRecordsPerFile * kJournalBlockBytes, /*seed=*/1, /*widens=*/true);
+  for (const std::string& name : names_) ASSERT_TRUE((*logs_)[name].Open().ok());
   WriteRounds(2 * kRecordsPerFile);
   ASSERT_EQ(JournalFiles().size(), 1u);
   const std::string first = JournalFiles().at(0);
@@ -247,7 +230,7 @@ TEST_F(JournalTest, AFileGrowsWithItsLogsUpToTheBoundAndIsRetiredLogByLog) {
   ExpectEverywhere(2 * kRecordsPerFile + 6);
 }
 
-TEST_F(JournalTest, AFileBeyondTheFormerBoundIsReplayed) {
+TEST_F(JournalTest, AWideFileIsReplayed) {
   WriteRounds(1);
   const auto file = disk_.Open(JournalFiles().at(0), OpenMode::kReadWrite);
   ASSERT_TRUE((*file)->WriteAt(kJournalFileBytesMax, "x").ok() && (*file)->SyncData().ok());

@@ -35,15 +35,15 @@ class HeldJobs final : public IoPool, public Executor {
 // One life of a process. The directory must have no journal (ReplayJournal()).
 class JournaledLogs {
  public:
-  JournaledLogs(FileSystem& disk, uint64_t file_bytes, uint64_t seed = 1)
+  // Unless a file `widens` with its logs, a test knows when it's full.
+  JournaledLogs(FileSystem& disk, uint64_t file_bytes, uint64_t seed = 1, bool widens = false)
       : files_(LatchSyncFailures(&disk)),
         journal_(*files_, Random(seed),
                  {.file_bytes = file_bytes,
                   .bytes_per_source = file_bytes / 2,
-                  .wide_file_bytes = 2 * file_bytes}),
+                  .wide_file_bytes = widens ? 2 * file_bytes : file_bytes}),
         service_(MakeSyncService(SyncStrategy::kAdaptive, journal_, rounds_, background)) {
     config.uses_journal = true;
-    config.widens_journal = false;  // so a test knows when a file is full
   }
 
   Journal& journal() { return journal_; }

@@ -1,11 +1,10 @@
 // Crashes at every mutating operation of a scripted workload, each with several choices of what the
-// disk kept (invariants.md S1, X12, P10, P15), for each form of a log, without and with the
-// journal.
+// disk kept (invariants.md S1, X12, P10, P15), without and with the journal.
 #include <functional>
 
 #include "gtest/gtest.h"
 #include "tests/sim/sim_file_system.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 #include "tests/storage/log_harness.h"
 #include "tests/storage/log_model.h"
 
@@ -17,18 +16,15 @@ using sim::SimFileSystem;
 
 constexpr uint64_t kSeedsPerPoint = 4;
 constexpr uint64_t kSecondCrashesMax = 40;
-constexpr Offset kUpgradeOffset{18};  // within an epoch, and above the truncation
 
-class CrashTest : public testing::TestWithParam<std::tuple<LogForm, bool>> {
+class CrashTest : public testing::TestWithParam<bool> {
  public:
-  static LogForm form() { return std::get<LogForm>(GetParam()); }
-  static bool uses_journal() { return std::get<bool>(GetParam()); }
+  static bool uses_journal() { return GetParam(); }
 };
-INSTANTIATE_TEST_SUITE_P(FormAndJournal, CrashTest,
-                         testing::Combine(testing::ValuesIn(kLogForms), testing::Bool()));
+INSTANTIATE_TEST_SUITE_P(Journal, CrashTest, testing::Bool());
 
 LogConfig CrashConfig() {
-  LogConfig config = InForm(CrashTest::form());
+  LogConfig config = Salted();
   config.uses_journal = CrashTest::uses_journal();
   config.segment_bytes = 3'000;
   config.index_interval_bytes = 500;
@@ -103,7 +99,6 @@ class Workload {
     return true;
   }
   bool AppendJob(int batches) {
-    if (h_.log().end() >= kUpgradeOffset) MaybeUpgrade(CrashTest::form(), h_);
     std::vector<std::string> bytes;
     Offset next = h_.log().end();
     const LeaderEpoch epoch(static_cast<int32_t>(next.value() / 10));
@@ -210,11 +205,10 @@ TEST_P(CrashTest, WorkloadCoversWhatItShould) {
   EXPECT_GT(model.log_start, Offset(7)) << "retention did nothing";
   EXPECT_GT(model.end, Offset(50));
   EXPECT_TRUE(workload.wrote_aborted_index);
-  const bool seals = form() != LogForm::kPlain;
-  EXPECT_EQ(disk.Stat("topic-3/history").ok(), seals);
-  EXPECT_EQ(disk.List("")->size(), 1u + seals + 2 * uses_journal())
+  EXPECT_TRUE(disk.Stat("topic-3/history").ok());
+  EXPECT_EQ(disk.List("")->size(), 2u + 2 * uses_journal())
       << "the log, the salt, and two journal files";
-  EXPECT_GT(WorkloadOperations(), seals ? 120u : 150u);
+  EXPECT_GT(WorkloadOperations(), 120u);
 }
 
 TEST_P(CrashTest, PowerLossAtEveryOperation) {
@@ -260,8 +254,7 @@ TEST_P(CrashTest, ProcessDeathAtEveryOperation) {
 
 TEST_P(CrashTest, SecondCrashDuringRecovery) {
   const uint64_t operations = WorkloadOperations();
-  const uint64_t stride = form() == LogForm::kPlain ? 2 : 6;
-  for (uint64_t at = stride - 1; at <= operations; at += stride) {
+  for (uint64_t at = 1; at <= operations; at += 2) {
     for (uint64_t second = 1; second <= kSecondCrashesMax; ++second) {
       SCOPED_TRACE(testing::Message() << "operation " << at << ", then " << second);
       SimFileSystem disk(at * 7'919 + second);

@@ -8,7 +8,7 @@
 #include "gtest/gtest.h"
 #include "storage/segment/file_window.h"
 #include "tests/sim/sim_file_system.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 #include "tests/storage/transaction_harness.h"
 
 namespace catamaran::storage {
@@ -53,7 +53,7 @@ struct SingleHarm {
   int bit = 0;
 };
 
-class EveryReaderTest : public testing::TestWithParam<LogForm> {
+class EveryReaderTest : public testing::Test {
  protected:
   using Kind = SingleHarm::Kind;
   static constexpr Offset kStart{1};
@@ -63,19 +63,16 @@ class EveryReaderTest : public testing::TestWithParam<LogForm> {
   // Each batch has one record, whose timestamp rises with its offset. The first one is deleted.
   // Then a transaction commits, and its producer's next one aborts in another leader epoch.
   void Build(size_t value_bytes) {
-    config_ =
-        InForm(GetParam(), {.segment_ms = 1'000,
-                            .delete_old_segments = false,
-                            .compact = true,
-                            .min_cleanable_dirty_ratio = 0,
-                            .index_interval_bytes = static_cast<int64_t>(2 * value_bytes + 200),
-                            .opens_damaged = true,
-                            .keeps_behind_breaks = true});
+    config_ = Salted({.segment_ms = 1'000,
+                      .delete_old_segments = false,
+                      .compact = true,
+                      .min_cleanable_dirty_ratio = 0,
+                      .index_interval_bytes = static_cast<int64_t>(2 * value_bytes + 200),
+                      .keeps_behind_breaks = true});
     sim::SimFileSystem disk(1);
     LogHarness h(disk, config_);
     ASSERT_TRUE(h.Open().ok());
     for (int32_t at = 0; at < kEnd.value(); ++at) {
-      if (at == 2) MaybeUpgrade(GetParam(), h);
       if (Offset(at) == kSecondSegment) h.now = h.now + 2 * config_.segment_ms;
       const std::string batch =
           at == 2 || at == 4
@@ -87,7 +84,6 @@ class EveryReaderTest : public testing::TestWithParam<LogForm> {
                            .transactional = true});
       ASSERT_TRUE(h.Append(batch, LeaderEpoch(at < 3 ? 2 : 5)).ok() && h.Sync().ok());
     }
-    config_ = h.log().config();
     batches_ = h.ReadBatches(Offset(0)).value();
     ASSERT_TRUE(h.DeleteRecords(kStart).ok());
     epochs_ = h.log().epochs();
@@ -177,9 +173,9 @@ class EveryReaderTest : public testing::TestWithParam<LogForm> {
     PartitionLog& log = h.log();
     ASSERT_LE(log.log_start(), kStart);
     ASSERT_LE(log.end(), kEnd);
-    // Without bind entries, only the broker's high watermarks show a cut between two batches.
+    // Only the broker's high watermarks show a cut between two batches.
     const bool is_traceless =
-        config_.seals && harm_.kind == Kind::kCut && harm_.from == BatchAt(kSecondSegment).size();
+        harm_.kind == Kind::kCut && harm_.from == BatchAt(kSecondSegment).size();
     EXPECT_TRUE(log.end() == kEnd || log.is_cut() || is_traceless) << "no sign of loss";
     for (Offset at = log.end(); at < kEnd; at += 1) EXPECT_TRUE(Touches(at)) << "it was intact";
     for (int tries = 0; !log.holes().empty(); ++tries) {
@@ -274,27 +270,25 @@ class EveryReaderTest : public testing::TestWithParam<LogForm> {
   std::string producers_;
   SingleHarm harm_ = {};
 };
-INSTANTIATE_TEST_SUITE_P(Forms, EveryReaderTest, testing::ValuesIn(kLogForms),
-                         testing::PrintToStringParamName());
 
-TEST_P(EveryReaderTest, EachBitIsFlipped) {
+TEST_F(EveryReaderTest, EachBitIsFlipped) {
   ASSERT_NO_FATAL_FAILURE(Build(/*value_bytes=*/1));
   TryEach(Kind::kBit, kBitStride);
 }
 
-TEST_P(EveryReaderTest, EachFileIsCutAtEachByte) {
+TEST_F(EveryReaderTest, EachFileIsCutAtEachByte) {
   ASSERT_NO_FATAL_FAILURE(Build(/*value_bytes=*/1));
   TryEach(Kind::kCut, 8 * kBitStride);
 }
 
-TEST_P(EveryReaderTest, EachSectorIsZeroed) {
+TEST_F(EveryReaderTest, EachSectorIsZeroed) {
   for (const size_t value_bytes : {1, 300, 1'500}) {
     ASSERT_NO_FATAL_FAILURE(Build(value_bytes));
     ASSERT_NO_FATAL_FAILURE(TryEach(Kind::kZeros, 8 * 512)) << value_bytes;
   }
 }
 
-TEST_P(EveryReaderTest, EachBlockIsUnreadable) {
+TEST_F(EveryReaderTest, EachBlockIsUnreadable) {
   for (const size_t value_bytes : {1, 3'000, 4'000, 9'000}) {
     ASSERT_NO_FATAL_FAILURE(Build(value_bytes));
     ASSERT_NO_FATAL_FAILURE(TryEach(Kind::kBadBlock, 8 * kDiskBlockBytes)) << value_bytes;

@@ -5,7 +5,7 @@
 #include "storage/segment/cache_pool.h"
 #include "storage/segment/segment.h"
 #include "tests/sim/sim_file_system.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 #include "tests/storage/log_harness.h"
 #include "tests/storage/log_model.h"
 
@@ -16,19 +16,8 @@ using sim::SimCrash;
 using sim::SimDiskOperation;
 using sim::SimFileSystem;
 
-class FaultTest : public testing::TestWithParam<LogForm> {};
-INSTANTIATE_TEST_SUITE_P(Forms, FaultTest, testing::ValuesIn(kLogForms),
-                         testing::PrintToStringParamName());
-
-// Damage keeps these logs from opening. salvage_test.cc has those that open.
-LogConfig Strict() {
-  LogConfig config = InForm(FaultTest::GetParam());
-  config.opens_damaged = false;
-  return config;
-}
-
 LogConfig SmallSegments() {
-  LogConfig config = Strict();
+  LogConfig config = Salted();
   config.segment_bytes = 2'000;
   config.index_interval_bytes = 300;
   return config;
@@ -41,11 +30,6 @@ std::string NameOf(Offset base, std::string_view suffix) {
 // Every batch has a producer of its own, which any sequence is new to.
 void Fill(LogHarness& h, int batches, size_t value_bytes = 100) {
   for (int i = 0; i < batches; ++i) {
-    if (h.log().end() == Offset(2)) {
-      LogConfig config = h.log().config();
-      config.seals = FaultTest::GetParam() != LogForm::kPlain;
-      h.log().SetConfig(config);
-    }
     BatchSpec spec;
     spec.value_bytes = value_bytes;
     spec.producer = ProducerId(h.log().end().value());
@@ -53,9 +37,9 @@ void Fill(LogHarness& h, int batches, size_t value_bytes = 100) {
   }
 }
 
-TEST_P(FaultTest, FailedSyncLatchesUntilReopened) {
+TEST(FaultTest, FailedSyncLatchesUntilReopened) {
   SimFileSystem disk(1);
-  LogHarness h(disk, Strict());
+  LogHarness h(disk, Salted());
   ASSERT_TRUE(h.Open().ok());
   Fill(h, 3);
   disk.FailNext(SimDiskOperation::kSync);
@@ -75,9 +59,9 @@ TEST_P(FaultTest, FailedSyncLatchesUntilReopened) {
 
 // The checkpoint syncs a finished segment, too: retention may take it before a sync comes that was
 // asked for earlier. That must not latch the log, and with it the whole volume.
-TEST_P(FaultTest, ASyncThatComesAfterRetentionTookItsSegmentIsNoFailure) {
+TEST(FaultTest, ASyncThatComesAfterRetentionTookItsSegmentIsNoFailure) {
   SimFileSystem disk(11);
-  LogConfig config = Strict();
+  LogConfig config = Salted();
   config.segment_ms = 100;
   config.retention_ms = 1'000;
   LogHarness h(disk, config);
@@ -107,7 +91,7 @@ TEST_P(FaultTest, ASyncThatComesAfterRetentionTookItsSegmentIsNoFailure) {
 
 // The page cache shows what the disk never got, and no sync writes it: what a restart of the
 // process alone recovers must be on disk nevertheless.
-TEST_P(FaultTest, WhatARestartRecoversAfterAFailedSyncSurvivesAPowerCut) {
+TEST(FaultTest, WhatARestartRecoversAfterAFailedSyncSurvivesAPowerCut) {
   for (uint64_t seed = 1; seed <= 50; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     SimFileSystem disk(seed);
@@ -138,9 +122,9 @@ TEST_P(FaultTest, WhatARestartRecoversAfterAFailedSyncSurvivesAPowerCut) {
   }
 }
 
-TEST_P(FaultTest, FailedWriteLatchesAndShowsNothing) {
+TEST(FaultTest, FailedWriteLatchesAndShowsNothing) {
   SimFileSystem disk(1);
-  LogHarness h(disk, Strict());
+  LogHarness h(disk, Salted());
   ASSERT_TRUE(h.Open().ok());
   Fill(h, 3);
   disk.FailNext(SimDiskOperation::kWrite, 1, NameOf(Offset(0), ".log"));
@@ -150,7 +134,7 @@ TEST_P(FaultTest, FailedWriteLatchesAndShowsNothing) {
   EXPECT_EQ(ReasonOf(h.Append(BatchSpec{}).status()), Reason::kStorageFailed);
 }
 
-TEST_P(FaultTest, FullDiskRefusesWholeAndServiceResumes) {
+TEST(FaultTest, FullDiskRefusesWholeAndServiceResumes) {
   // Every batch size and fill level: the refusal may come in any write of the job.
   for (uint64_t room = 0; room < 12; ++room) {
     SCOPED_TRACE(testing::Message() << room << " sectors left");
@@ -214,7 +198,7 @@ TEST(AtomicWriteTest, ARefusedOneTakesNoRoom) {
   EXPECT_EQ(disk.used_bytes(), 0u);
 }
 
-TEST_P(FaultTest, RetentionMakesRoomOnAFullDisk) {
+TEST(FaultTest, RetentionMakesRoomOnAFullDisk) {
   SimFileSystem disk(1);
   LogConfig config = SmallSegments();
   LogHarness h(disk, config);
@@ -233,8 +217,7 @@ TEST_P(FaultTest, RetentionMakesRoomOnAFullDisk) {
   Fill(h, 1);
 }
 
-// The bind file isn't synced with each append, so a power cut may take its end.
-TEST_P(FaultTest, ALogWhoseBindFileIsToBeMendedOpensOnAFullDisk) {
+TEST(FaultTest, ALogIsRecoveredOnAFullDisk) {
   SimFileSystem disk(1);
   LogHarness h(disk, SmallSegments());
   ASSERT_TRUE(h.Open().ok());
@@ -244,25 +227,17 @@ TEST_P(FaultTest, ALogWhoseBindFileIsToBeMendedOpensOnAFullDisk) {
   ASSERT_TRUE(h.Sync().ok());
   const Offset end = h.log().end();
   h.Drop();
-  const auto last = disk.List("topic-3");
-  ASSERT_TRUE(last.ok());
-  for (const FileInfo& file : *last) {
-    const auto name = ParseSegmentFileName(file.name, kBindSuffix);
-    if (!name.has_value() || name->base < Offset(60)) continue;
-    ASSERT_TRUE((*disk.Open("topic-3/" + file.name, OpenMode::kReadWrite))->Truncate(0).ok());
-  }
   DropCaches();
   disk.SetCapacity(disk.used_bytes());
   ASSERT_TRUE(disk.Stat(NameOf(Offset(0), ".index")).ok());
   const absl::Status opened = h.Open();
   ASSERT_TRUE(opened.ok()) << opened;
-  EXPECT_EQ(disk.Stat(NameOf(Offset(0), ".index")).ok(), GetParam() != LogForm::kPlain)
-      << "only bind entries need its room";
+  EXPECT_TRUE(disk.Stat(NameOf(Offset(0), ".index")).ok()) << "recovery needs no room";
   EXPECT_EQ(h.log().end(), end);
   EXPECT_TRUE(h.ReadBatches(Offset(0)).ok());
 }
 
-TEST_P(FaultTest, BitFlipsBelowTheRecoveryPointAreNeverServed) {
+TEST(FaultTest, BitFlipsBelowTheRecoveryPointAreNeverServed) {
   SimFileSystem disk(1);
   LogHarness h(disk, SmallSegments());
   ASSERT_TRUE(h.Open().ok());
@@ -297,14 +272,14 @@ TEST_P(FaultTest, BitFlipsBelowTheRecoveryPointAreNeverServed) {
   EXPECT_EQ(*h.ReadBatches(Offset(0)), *intact);
 }
 
-TEST_P(FaultTest, BatchesInTheWrongPlaceAreNotServed) {
-  // The same offsets, epochs and sizes in two partitions: only the binding tells them apart.
+TEST(FaultTest, BatchesInTheWrongPlaceAreNotServed) {
+  // The same offsets, epochs and sizes in two partitions: only the seal tells them apart.
   SimFileSystem disk(1);
-  LogHarness h(disk, Strict());
+  LogHarness h(disk, Salted());
   ASSERT_TRUE(h.Open().ok());
   Fill(h, 3);
   ASSERT_TRUE(h.Close().ok());
-  auto other = PartitionLog::Open(disk, {"topic-4", TestPartition(4)}, Strict(), h.now);
+  auto other = PartitionLog::Open(disk, {"topic-4", TestPartition(4)}, Salted(), h.now);
   ASSERT_TRUE(other.ok());
   for (int i = 0; i < 3; ++i) {
     std::vector<StageRequest> requests(1);
@@ -324,7 +299,7 @@ TEST_P(FaultTest, BatchesInTheWrongPlaceAreNotServed) {
   EXPECT_EQ(ReasonOf(h.Read(Offset(0)).status()), Reason::kCorruptLog);
 }
 
-TEST_P(FaultTest, LostCachesChangeNothing) {
+TEST(FaultTest, LostCachesChangeNothing) {
   for (const std::string lost : {"checkpoint", "checkpoint.clean", "index", "timeindex"}) {
     for (bool damage : {false, true}) {
       SCOPED_TRACE(lost + (damage ? " damaged" : " deleted"));
@@ -371,50 +346,44 @@ TEST_P(FaultTest, LostCachesChangeNothing) {
   }
 }
 
-TEST_P(FaultTest, DamagedIdentityAndStartAreToldAndNothingIsCut) {
+TEST(FaultTest, ADamagedIdentityOrStartCostsNothing) {
   for (const std::string name : {"topic-3/topic-id", "topic-3/log-start"}) {
     SimFileSystem disk(1);
-    LogHarness h(disk, Strict());
+    LogHarness h(disk, Salted());
     ASSERT_TRUE(h.Open().ok());
     Fill(h, 5);
     ASSERT_TRUE(h.DeleteRecords(Offset(2)).ok());
     ASSERT_TRUE(h.Close().ok());
     ASSERT_TRUE(disk.FlipRandomBit(name).has_value());
-    if (name.ends_with("topic-id") && GetParam() != LogForm::kPlain) {
-      ASSERT_TRUE(h.Open().ok()) << "the history names the partition, too";
-      EXPECT_EQ(h.log().end(), Offset(5));
-      continue;
-    }
-    const uint64_t operations = disk.operation_count();
-    EXPECT_EQ(ReasonOf(h.Open()), Reason::kCorruptLog);
-    EXPECT_EQ(disk.operation_count(), operations);
+    ASSERT_EQ(h.Open(), absl::OkStatus()) << "the history and the checkpoint have them, too";
+    EXPECT_EQ(h.log().log_start(), Offset(2));
+    EXPECT_EQ(h.log().end(), Offset(5));
   }
 }
 
-TEST_P(FaultTest, ShortenedFilesBelowTheRecoveryPointAreDamage) {
-  for (std::string_view suffix : {".log", ".bind"}) {
-    if (suffix == ".bind" && GetParam() != LogForm::kPlain) continue;
-    SimFileSystem disk(1);
-    LogHarness h(disk, SmallSegments());
-    ASSERT_TRUE(h.Open().ok());
-    Fill(h, 40);
-    ASSERT_TRUE(h.Close().ok());
-    auto file = disk.Open(NameOf(Offset(0), suffix), OpenMode::kReadWrite);
-    ASSERT_TRUE((*file)->Truncate(*(*file)->Size() - 1).ok());
-    EXPECT_EQ(ReasonOf(h.Open()), Reason::kCorruptLog);
-  }
+TEST(FaultTest, AShortenedFileBelowTheRecoveryPointIsDamage) {
+  SimFileSystem disk(1);
+  LogHarness h(disk, SmallSegments());
+  ASSERT_TRUE(h.Open().ok());
+  Fill(h, 40);
+  ASSERT_TRUE(h.Close().ok());
+  auto file = disk.Open(NameOf(Offset(0), ".log"), OpenMode::kReadWrite);
+  ASSERT_TRUE((*file)->Truncate(*(*file)->Size() - 1).ok());
+  ASSERT_EQ(h.Open(), absl::OkStatus());
+  EXPECT_EQ(h.log().end(), Offset(40));
+  EXPECT_TRUE(h.log().TakeSuspect().has_value());
+  EXPECT_EQ(ReasonOf(h.ReadBatches(Offset(0)).status()), Reason::kCorruptLog);
 }
 
-// A bad batch past the recovery point with valid ones behind it, all of them synced: damage. Any
-// byte.
-TEST_P(FaultTest, DamagedMiddleIsNeverCut) {
+// A bad batch past the recovery point with valid ones behind it is a hole, whichever byte is wrong.
+TEST(FaultTest, DamagedMiddleIsNeverCut) {
   for (bool synced : {true, false}) {
     for (const SimCrash kind : {SimCrash::kProcessOnly, SimCrash::kPowerLoss}) {
       if (!synced && kind == SimCrash::kPowerLoss) continue;
       for (uint64_t position = 0; position < 700; position += 3) {
         SCOPED_TRACE(testing::Message() << position << ", synced " << synced);
         SimFileSystem disk(position);
-        LogHarness h(disk, Strict());
+        LogHarness h(disk, Salted());
         ASSERT_TRUE(h.Open().ok());
         for (int i = 0; i < 8; ++i) {
           Fill(h, 1);
@@ -428,7 +397,12 @@ TEST_P(FaultTest, DamagedMiddleIsNeverCut) {
         ASSERT_TRUE(disk.FlipBit(name, position, static_cast<int>(position % 8)));
         disk.Restart(kind);
         const auto before = ReadWholeFile(disk, name, 1 << 20);
-        EXPECT_EQ(ReasonOf(h.Open()), Reason::kCorruptLog);
+        ASSERT_EQ(h.Open(), absl::OkStatus());
+        EXPECT_EQ(h.log().end(), Offset(8));
+        const Offset damaged(static_cast<int64_t>(position / (before->size() / 8)));
+        ASSERT_EQ(h.log().holes().size(), 1u);
+        EXPECT_EQ(h.log().holes()[0].from, damaged);
+        EXPECT_EQ(h.log().holes()[0].to, damaged + 1);
         EXPECT_EQ(*ReadWholeFile(disk, name, 1 << 20), *before) << "something was cut";
       }
     }
@@ -436,7 +410,7 @@ TEST_P(FaultTest, DamagedMiddleIsNeverCut) {
 }
 
 // The last batch cut short anywhere is a torn tail.
-TEST_P(FaultTest, TornTailIsCut) {
+TEST(FaultTest, TornTailIsCut) {
   SimFileSystem probe(1);
   LogHarness measured(probe);
   ASSERT_TRUE(measured.Open().ok());
@@ -448,7 +422,7 @@ TEST_P(FaultTest, TornTailIsCut) {
     for (const bool zeroes : {false, true}) {
       SCOPED_TRACE(testing::Message() << cut << ", zeroes " << zeroes);
       SimFileSystem disk(1);
-      LogHarness h(disk, Strict());
+      LogHarness h(disk, Salted());
       ASSERT_TRUE(h.Open().ok());
       Fill(h, 4);
       h.Drop();
@@ -469,9 +443,9 @@ TEST_P(FaultTest, TornTailIsCut) {
 }
 
 // A record's value that is itself a batch must not convict a torn tail.
-TEST_P(FaultTest, StoredBatchesDoNotLookLikeLaterOnes) {
+TEST(FaultTest, StoredBatchesDoNotLookLikeLaterOnes) {
   SimFileSystem disk(1);
-  LogHarness h(disk, Strict());
+  LogHarness h(disk, Salted());
   ASSERT_TRUE(h.Open().ok());
   Fill(h, 3);
   ASSERT_TRUE(h.Sync().ok());
@@ -491,9 +465,9 @@ TEST_P(FaultTest, StoredBatchesDoNotLookLikeLaterOnes) {
   EXPECT_EQ(h.log().end(), Offset(3));
 }
 
-TEST_P(FaultTest, ReadErrorsAreToldAndLatchNothing) {
+TEST(FaultTest, ReadErrorsAreToldAndLatchNothing) {
   SimFileSystem disk(1);
-  LogHarness h(disk, Strict());
+  LogHarness h(disk, Salted());
   ASSERT_TRUE(h.Open().ok());
   Fill(h, 3);
   DropCaches();

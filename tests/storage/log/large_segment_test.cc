@@ -59,8 +59,7 @@ class LargeSegmentTest : public testing::Test {
   }
 
   sim::SimFileSystem disk_{1};
-  LogHarness logs_{disk_,
-                   {.segment_bytes = 12 << 20, .index_interval_bytes = 4'096, .seals = true}};
+  LogHarness logs_{disk_, {.segment_bytes = 12 << 20, .index_interval_bytes = 4'096}};
 };
 
 TEST_F(LargeSegmentTest, ManyReadersReadHardlyMoreThanTheyGet) {

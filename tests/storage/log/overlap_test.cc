@@ -9,7 +9,7 @@
 #include "storage/segment/segment.h"
 #include "tests/sim/sim_file_system.h"
 #include "tests/storage/log/ten_batches.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 #include "tests/storage/log_harness.h"
 
 namespace catamaran::storage {
@@ -18,7 +18,7 @@ namespace {
 TEST(OverlapTest, AStrayNameEndsNoSegment) {
   for (const int64_t base : {4, 5}) {
     for (const size_t bytes : {0u, 500u}) {
-      TenBatches log(/*seals=*/true);
+      TenBatches log;
       const std::string stray = "topic-3/" + SegmentFileName(Offset(base), kLogSuffix);
       ASSERT_TRUE(WriteFileAtomically(log.disk, stray, std::string(bytes, 'x')).ok());
       ASSERT_EQ(log.Restart(), absl::OkStatus());
@@ -28,23 +28,20 @@ TEST(OverlapTest, AStrayNameEndsNoSegment) {
 }
 
 // The log gets a segment from another life of its replica, whose segments began elsewhere.
-class OlderSegmentTest : public ::testing::TestWithParam<bool> {
+class OlderSegmentTest : public ::testing::Test {
  protected:
   // It has the offsets from `base` up to `end`, in epoch 1. Batches of two records are the log's
   // own.
   void AddOlderSegment(int base, int end, int records = 1, bool syncs = true) {
     sim::SimFileSystem disk(2);
-    LogHarness older(disk, {.segment_bytes = 1, .seals = GetParam()});
+    LogHarness older(disk, {.segment_bytes = 1});
     ASSERT_TRUE(older.Open().ok());
     for (int offset = 0; offset < end; offset += records) {
       ASSERT_TRUE(older.Append({.records = records}).ok() && (!syncs || older.Sync().ok()));
-      if (offset == base) older.log().SetConfig({.seals = GetParam()});
+      if (offset == base) older.log().SetConfig({});
     }
-    for (const std::string_view suffix : {kLogSuffix, kBindSuffix}) {
-      const std::string path = "topic-3/" + SegmentFileName(Offset(base), suffix);
-      const auto bytes = ReadWholeFile(disk, path, 1 << 20);
-      ASSERT_TRUE(bytes.ok() ? WriteFileAtomically(log_.disk, path, *bytes).ok() : GetParam());
-    }
+    const std::string path = SegmentPath(base);
+    ASSERT_TRUE(WriteFileAtomically(log_.disk, path, ReadLogFiles(disk).at(path)).ok());
     whole_ = ReadWholeFile(log_.disk, path_, 1 << 20).value();
   }
   // The copy of a segment that two starts leave, which must be the only one.
@@ -72,7 +69,6 @@ class OlderSegmentTest : public ::testing::TestWithParam<bool> {
   // Calls `check` with the log that the next start finds.
   void CrashAtEachStepOfTheStart(absl::FunctionRef<void(LogHarness&)> check) {
     const auto files = ReadLogFiles(log_.disk);
-    const LogConfig config{.opens_damaged = true, .seals = GetParam()};
     bool has_crashed = true;
     for (uint64_t operation = 1; has_crashed; ++operation) {
       SCOPED_TRACE(operation);
@@ -80,59 +76,54 @@ class OlderSegmentTest : public ::testing::TestWithParam<bool> {
       WriteLogFiles(disk, files);
       ASSERT_TRUE(disk.SyncAll().ok());
       disk.SetCrashAfter(operation);
-      has_crashed = !LogHarness(disk, config).Open().ok();
+      has_crashed = !LogHarness(disk).Open().ok();
       ASSERT_EQ(has_crashed, disk.crashed());
       disk.SetCrashAfter(0);
       disk.Restart(sim::SimCrash::kPowerLoss);
-      LogHarness again(disk, config);
+      LogHarness again(disk);
       ASSERT_EQ(again.Open(), absl::OkStatus());
       check(again);
     }
   }
-  // Then nothing backs the batches that the older segment cuts off, as in a plain log.
-  void LoseHistory() { ASSERT_EQ(log_.disk.Remove("topic-3/history").ok(), GetParam()); }
+  // Then nothing backs the batches that the older segment cuts off.
+  void LoseHistory() { ASSERT_TRUE(log_.disk.Remove("topic-3/history").ok()); }
   std::vector<std::string> Batches() { return log_.h.ReadBatches(Offset(0)).value(); }
 
-  TenBatches log_{/*seals=*/GetParam()};
+  TenBatches log_;
   const std::string path_ = SegmentPath(0);
   std::string whole_;  // that file before the start
 };
-INSTANTIATE_TEST_SUITE_P(Sealed, OlderSegmentTest, ::testing::Bool());
 
-TEST_P(OlderSegmentTest, TheBatchesThatItCutsOffAreSetAside) {
+TEST_F(OlderSegmentTest, TheBatchesThatItCutsOffAreSetAside) {
   LoseHistory();
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12));
   ASSERT_EQ(CopyAfterTwoStarts(), whole_);
   EXPECT_EQ(log_.h.log().end(), Offset(12));
 }
 
-TEST_P(OlderSegmentTest, SoTheyAreIfItBeginsWithinABatch) {
+TEST_F(OlderSegmentTest, SoTheyAreIfItBeginsWithinABatch) {
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(9, 12));
   EXPECT_EQ(CopyAfterTwoStarts(), whole_);
 }
 
-// The gap before it must never look like a torn end, behind which all would be deleted.
-TEST_P(OlderSegmentTest, ACrashDuringTheStartLosesNoLaterSegment) {
+// The break before it must never look like a torn end, behind which all would be deleted.
+TEST_F(OlderSegmentTest, ACrashDuringTheStartLosesNoLaterSegment) {
   LoseHistory();
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(9, 10, /*records=*/1, /*syncs=*/false));
   CrashAtEachStepOfTheStart([](LogHarness& again) { EXPECT_EQ(again.log().end(), Offset(10)); });
 }
 
 // Only a history can say which of the two epochs is the log's.
-TEST_P(OlderSegmentTest, ItYieldsToTheBatchesThatHaveReplacedItsOwn) {
+TEST_F(OlderSegmentTest, ItYieldsToTheBatchesThatHaveReplacedItsOwn) {
   ASSERT_TRUE(log_.h.Append(BatchSpec(), LeaderEpoch(3)).ok() && log_.h.Sync().ok());
   const std::vector<std::string> batches = Batches();
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(20, 23));
-  if (!GetParam()) {
-    EXPECT_EQ(CopyAfterTwoStarts(), whole_);
-    return;
-  }
   const std::string older = ReadLogFiles(log_.disk).at(SegmentPath(20));
   EXPECT_EQ(CopyAfterTwoStarts(20), older);
   EXPECT_EQ(Batches(), batches);
 }
 
-TEST_P(OlderSegmentTest, ARivalIsSetAsideWithoutThem) {
+TEST_F(OlderSegmentTest, ARivalIsSetAsideWithoutThem) {
   ASSERT_TRUE(log_.h.Append({.records = 2}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
   const auto position = static_cast<size_t>(log_.h.log().stats().size_bytes);
   ASSERT_TRUE(log_.h.Append({.records = 2}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
@@ -147,7 +138,7 @@ TEST_P(OlderSegmentTest, ARivalIsSetAsideWithoutThem) {
   EXPECT_NE(copy("aside/1/", SegmentPath(23)), "");
 }
 
-TEST_P(OlderSegmentTest, AFullDiskGetsOnlyThem) {
+TEST_F(OlderSegmentTest, AFullDiskGetsOnlyThem) {
   ASSERT_TRUE(log_.h.Append({.value_bytes = 100'000}).ok() && log_.h.Sync().ok());
   const auto position = static_cast<size_t>(log_.h.log().stats().size_bytes);
   ASSERT_TRUE(log_.h.Append({.records = 2}).ok() && log_.h.Sync().ok());
@@ -156,28 +147,22 @@ TEST_P(OlderSegmentTest, AFullDiskGetsOnlyThem) {
   EXPECT_EQ(CopyAfterTwoStarts(), std::string(position, '\0') + whole_.substr(position));
 }
 
-TEST_P(OlderSegmentTest, ALogThatIsAsideAlreadyKeepsThem) {
+TEST_F(OlderSegmentTest, ALogThatIsAsideAlreadyKeepsThem) {
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12));
   log_.h.Drop();
-  LogConfig config{.opens_damaged = true, .seals = GetParam()};
-  config.is_aside = true;
+  const LogConfig config{.is_aside = true};
   EXPECT_EQ(ReasonOf(LogHarness(log_.disk, config).Open()), Reason::kCorruptLog);
   EXPECT_EQ(ReadWholeFile(log_.disk, path_, 1 << 20).value(), whole_);
 }
 
-TEST_P(OlderSegmentTest, NothingIsSetAsideIfItHasAllTheirOffsets) {
+TEST_F(OlderSegmentTest, NothingIsSetAsideIfItHasAllTheirOffsets) {
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 20));
   ASSERT_EQ(log_.Restart(), absl::OkStatus());
   EXPECT_EQ(log_.h.log().end(), Offset(20));
   EXPECT_FALSE(log_.h.log().stats().has_set_aside);
 }
 
-class PlainOlderSegmentTest : public OlderSegmentTest {};
-INSTANTIATE_TEST_SUITE_P(Plain, PlainOlderSegmentTest, ::testing::Values(false));
-class SealedOlderSegmentTest : public OlderSegmentTest {};
-INSTANTIATE_TEST_SUITE_P(Sealed, SealedOlderSegmentTest, ::testing::Values(true));
-
-TEST_P(SealedOlderSegmentTest, ReplacedBatchesEndNoSegmentBesideTheirOlderHistory) {
+TEST_F(OlderSegmentTest, ReplacedBatchesEndNoSegmentBesideTheirOlderHistory) {
   const std::string history = ReadLogFiles(log_.disk).at("topic-3/history");
   ASSERT_TRUE(log_.h.Append({.records = 5}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
   const std::vector<std::string> batches = Batches();
@@ -188,12 +173,12 @@ TEST_P(SealedOlderSegmentTest, ReplacedBatchesEndNoSegmentBesideTheirOlderHistor
   EXPECT_EQ(Batches(), batches);
 }
 
-TEST_P(SealedOlderSegmentTest, ItYieldsIfTheHistoryRefutesItsLaterEpoch) {
-  log_.h.log().SetConfig({.segment_bytes = 1, .opens_damaged = true, .seals = true});
+TEST_F(OlderSegmentTest, ItYieldsIfTheHistoryRefutesItsLaterEpoch) {
+  log_.h.log().SetConfig({.segment_bytes = 1});
   ASSERT_TRUE(log_.h.Append({.records = 4}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
   const std::string older = ReadLogFiles(log_.disk).at(SegmentPath(20));
   ASSERT_TRUE(log_.h.Truncate(Offset(20)).ok());
-  log_.h.log().SetConfig({.opens_damaged = true, .seals = true});
+  log_.h.log().SetConfig({});
   ASSERT_TRUE(log_.h.Append({.records = 2}).ok());
   ASSERT_TRUE(log_.h.Append({.records = 4}, LeaderEpoch(5)).ok() && log_.h.Sync().ok());
   const std::vector<std::string> batches = Batches();
@@ -206,13 +191,13 @@ TEST_P(SealedOlderSegmentTest, ItYieldsIfTheHistoryRefutesItsLaterEpoch) {
 // The leader of epoch 5 still had a batch of epoch 1 where this log had one of epoch 3.
 TEST(OverlapTest, AnOlderHistoryRefutesNoFileBeforeALaterEpoch) {
   for (const bool has_own_file : {false, true}) {  // the later epoch
-    TenBatches log(/*seals=*/true);
+    TenBatches log;
     ASSERT_TRUE(log.h.Append({.records = 2}, LeaderEpoch(3)).ok() && log.h.Sync().ok());
     const LogFiles older = ReadLogFiles(log.disk);
     ASSERT_TRUE(log.h.Truncate(Offset(20)).ok());
-    log.h.log().SetConfig({.segment_bytes = 1, .opens_damaged = true, .seals = true});
+    log.h.log().SetConfig({.segment_bytes = 1});
     ASSERT_TRUE(log.h.Append(BatchSpec()).ok());
-    if (!has_own_file) log.h.log().SetConfig({.opens_damaged = true, .seals = true});
+    if (!has_own_file) log.h.log().SetConfig({});
     ASSERT_TRUE(log.h.Append(BatchSpec(), LeaderEpoch(5)).ok() && log.h.Sync().ok());
     const std::vector<std::string> batches = log.h.ReadBatches(Offset(0)).value();
     WriteLogFiles(log.disk, older);
@@ -222,7 +207,7 @@ TEST(OverlapTest, AnOlderHistoryRefutesNoFileBeforeALaterEpoch) {
 }
 
 // Nothing shows that the first file was synced, so its zeros end the log.
-TEST_P(SealedOlderSegmentTest, ACopyIsSetAsideIfTheLogEndsBeforeIt) {
+TEST_F(OlderSegmentTest, ACopyIsSetAsideIfTheLogEndsBeforeIt) {
   ASSERT_TRUE(log_.h.Truncate(Offset(2)).ok());
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(log_.h.Append({.records = 2}).ok());
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(30, 34, /*records=*/2));
@@ -232,11 +217,11 @@ TEST_P(SealedOlderSegmentTest, ACopyIsSetAsideIfTheLogEndsBeforeIt) {
 }
 
 // The history refutes them, so here the first file is the older one.
-TEST_P(SealedOlderSegmentTest, BatchesOfALaterEpochThatWereTruncatedSupersedeNothing) {
+TEST_F(OlderSegmentTest, BatchesOfALaterEpochThatWereTruncatedSupersedeNothing) {
   ASSERT_TRUE(log_.h.Append({.records = 5}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
   const std::string older = ReadLogFiles(log_.disk).at(path_);
   ASSERT_TRUE(log_.h.Truncate(Offset(20)).ok());
-  log_.h.log().SetConfig({.segment_bytes = 1, .opens_damaged = true, .seals = true});
+  log_.h.log().SetConfig({.segment_bytes = 1});
   ASSERT_TRUE(log_.h.Append(BatchSpec(), LeaderEpoch(2)).ok() && log_.h.Sync().ok());
   const std::vector<std::string> batches = Batches();
   WriteLogFiles(log_.disk, {{path_, older}});
@@ -245,7 +230,7 @@ TEST_P(SealedOlderSegmentTest, BatchesOfALaterEpochThatWereTruncatedSupersedeNot
 }
 
 // An older directory under an open log: its first segment is shorter, and appends go on behind it.
-TEST_P(SealedOlderSegmentTest, TheLogKeepsTheBatchesThatOnlyOneOfTheTwoHas) {
+TEST_F(OlderSegmentTest, TheLogKeepsTheBatchesThatOnlyOneOfTheTwoHas) {
   const std::string history = ReadLogFiles(log_.disk).at("topic-3/history");
   const auto batch_bytes = static_cast<size_t>(log_.h.log().stats().size_bytes) / 10;
   ASSERT_TRUE(log_.h.Append({.records = 2}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
@@ -260,7 +245,7 @@ TEST_P(SealedOlderSegmentTest, TheLogKeepsTheBatchesThatOnlyOneOfTheTwoHas) {
   EXPECT_FALSE(HasAside(log_.disk));
 }
 
-TEST_P(SealedOlderSegmentTest, WhatNeitherHasIsAHole) {
+TEST_F(OlderSegmentTest, WhatNeitherHasIsAHole) {
   const auto batch_bytes = static_cast<size_t>(log_.h.log().stats().size_bytes) / 10;
   const std::vector<std::string> last = log_.h.ReadBatches(Offset(16)).value();
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12, /*records=*/2));
@@ -273,11 +258,11 @@ TEST_P(SealedOlderSegmentTest, WhatNeitherHasIsAHole) {
   EXPECT_FALSE(HasAside(log_.disk));
 }
 
-TEST_P(SealedOlderSegmentTest, BatchesThatALaterLeaderHasReplacedGetNoSegment) {
+TEST_F(OlderSegmentTest, BatchesThatALaterLeaderHasReplacedGetNoSegment) {
   const std::string older = ReadLogFiles(log_.disk).at(path_);
   const std::string history = ReadLogFiles(log_.disk).at("topic-3/history");
   ASSERT_TRUE(log_.h.Truncate(Offset(8)).ok());
-  log_.h.log().SetConfig({.segment_bytes = 1, .opens_damaged = true, .seals = true});
+  log_.h.log().SetConfig({.segment_bytes = 1});
   ASSERT_TRUE(log_.h.Append({.records = 2}, LeaderEpoch(2)).ok() && log_.h.Sync().ok());
   const std::vector<std::string> batches = Batches();
   WriteLogFiles(log_.disk, {{path_, older}, {"topic-3/history", history}});
@@ -285,13 +270,7 @@ TEST_P(SealedOlderSegmentTest, BatchesThatALaterLeaderHasReplacedGetNoSegment) {
   EXPECT_EQ(Batches(), batches);
 }
 
-TEST_P(PlainOlderSegmentTest, BatchesWithoutBindEntriesAreSetAsideToo) {
-  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12, /*records=*/2));
-  ASSERT_TRUE(log_.disk.Remove(SegmentPath(0, kBindSuffix)).ok());
-  EXPECT_EQ(CopyAfterTwoStarts(), whole_);
-}
-
-TEST_P(OlderSegmentTest, CopiesOfTheLogsBatchesEndNoSegment) {
+TEST_F(OlderSegmentTest, CopiesOfTheLogsBatchesEndNoSegment) {
   const std::vector<std::string> batches = Batches();
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(4, 8, /*records=*/2));
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 14, /*records=*/2));
@@ -299,14 +278,14 @@ TEST_P(OlderSegmentTest, CopiesOfTheLogsBatchesEndNoSegment) {
   ExpectOnly(batches);
 }
 
-TEST_P(OlderSegmentTest, NorDoesADamagedCopyOfTheLogsEnd) {
+TEST_F(OlderSegmentTest, NorDoesADamagedCopyOfTheLogsEnd) {
   const std::vector<std::string> batches = Batches();
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 20, /*records=*/2));
   ASSERT_TRUE(log_.disk.FlipBit(SegmentPath(8), 200, 0));
   ExpectOnly(batches);
 }
 
-TEST_P(OlderSegmentTest, NorDoTheyBelowTheCheckpoint) {
+TEST_F(OlderSegmentTest, NorDoTheyBelowTheCheckpoint) {
   const std::vector<std::string> batches = Batches();
   log_.h.log().MoveRecoveryPoint();
   ASSERT_TRUE(log_.h.Maintain().ok());
@@ -314,7 +293,7 @@ TEST_P(OlderSegmentTest, NorDoTheyBelowTheCheckpoint) {
   ExpectOnly(batches);
 }
 
-TEST_P(OlderSegmentTest, ItStaysIfItHasABatchThatIsDamagedInTheLog) {
+TEST_F(OlderSegmentTest, ItStaysIfItHasABatchThatIsDamagedInTheLog) {
   const auto batch_bytes = static_cast<uint64_t>(log_.h.log().stats().size_bytes) / 10;
   ASSERT_TRUE(log_.disk.FlipBit(path_, 5 * batch_bytes + 70, 0));
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12, /*records=*/2));
@@ -323,7 +302,7 @@ TEST_P(OlderSegmentTest, ItStaysIfItHasABatchThatIsDamagedInTheLog) {
   EXPECT_EQ(Batches().size(), 6u);
 }
 
-TEST_P(OlderSegmentTest, ItStaysIfItsDamageReachesBeyondTheLog) {
+TEST_F(OlderSegmentTest, ItStaysIfItsDamageReachesBeyondTheLog) {
   const auto batch_bytes = static_cast<uint64_t>(log_.h.log().stats().size_bytes) / 10;
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(16, 22, /*records=*/2));
   ASSERT_TRUE(log_.disk.FlipBit(SegmentPath(16), 2 * batch_bytes + 70, 0));
@@ -331,7 +310,7 @@ TEST_P(OlderSegmentTest, ItStaysIfItsDamageReachesBeyondTheLog) {
   EXPECT_EQ(CopyAfterTwoStarts(16), damaged);
 }
 
-TEST_P(OlderSegmentTest, AnInspectionNamesTheBatchesThatItLeavesOut) {
+TEST_F(OlderSegmentTest, AnInspectionNamesTheBatchesThatItLeavesOut) {
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12));
   const LogInspection found = InspectLog(log_.disk, "topic-3", {}).value();
   EXPECT_TRUE(absl::c_any_of(found.files, [](const InspectedFile& file) {
@@ -340,7 +319,7 @@ TEST_P(OlderSegmentTest, AnInspectionNamesTheBatchesThatItLeavesOut) {
   }));
 }
 
-TEST_P(OlderSegmentTest, ACrashWhileItIsRemovedLosesNoBatch) {
+TEST_F(OlderSegmentTest, ACrashWhileItIsRemovedLosesNoBatch) {
   const std::vector<std::string> batches = Batches();
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12, /*records=*/2));
   CrashAtEachStepOfTheStart(
@@ -350,11 +329,11 @@ TEST_P(OlderSegmentTest, ACrashWhileItIsRemovedLosesNoBatch) {
 TEST(OverlapTest, ASegmentThatReachesBeyondAnOlderCompactedOneIsSetAside) {
   for (const int end : {4, 6}) {
     sim::SimFileSystem disk(1);
-    LogHarness h(disk, {.segment_bytes = 1, .opens_damaged = true, .seals = true});
+    LogHarness h(disk, {.segment_bytes = 1});
     ASSERT_TRUE(h.Open().ok());
     for (int offset = 0; offset < end; ++offset) {
       ASSERT_TRUE(h.Append(BatchSpec()).ok() && h.Sync().ok());
-      if (offset == 1) h.log().SetConfig({.opens_damaged = true, .seals = true});
+      if (offset == 1) h.log().SetConfig({});
     }
     const std::string later = ReadLogFiles(disk).at(SegmentPath(1));
     const SegmentName name{Offset(0), kDatedGenerationMin + 2};

@@ -8,8 +8,6 @@
 #include "storage/log/epoch_history.h"
 #include "storage/log/log_state.h"
 #include "storage/log/producer_state.h"
-#include "storage/segment/bind_reader.h"
-#include "storage/segment/binding.h"
 #include "storage/segment/cache_pool.h"
 #include "storage/segment/checkpoint_file.h"
 #include "storage/segment/segment.h"
@@ -212,17 +210,6 @@ TEST(CheckpointFileTest, EveryFlippedBitIsSeen) {
 TEST(FormatTest, GoldenBytes) {
   const TopicPartitionId partition{
       TopicId{*Uuid::FromString("00112233-4455-4677-8899-aabbccddeeff")}, PartitionIndex(1)};
-  std::string entry;
-  BatchHeader header;
-  header.base_offset = Offset(5);
-  header.leader_epoch = LeaderEpoch(2);
-  header.crc = 0x01020304;
-  AppendBindEntry(MakeBindEntry(partition, header, Offset(4)), &entry);
-  ASSERT_EQ(entry.size(), kBindEntryBytes);
-  EXPECT_EQ(ReadBindEntry(entry.data()).synced_end, Offset(4));
-  EXPECT_TRUE(BindEntryMatches(ReadBindEntry(entry.data()), partition, header));
-  header.crc ^= 1;
-  EXPECT_FALSE(BindEntryMatches(ReadBindEntry(entry.data()), partition, header));
   EXPECT_EQ(SegmentFileName(Offset(42), ".log"), "00000000000000000042.log");
   EXPECT_EQ(SegmentFileName(SegmentName{Offset(42), 7}, ".log"), "00000000000000000042.7.log");
   for (const SegmentName& name : {SegmentName{Offset(42), 0}, SegmentName{Offset(42), 7}}) {
@@ -271,29 +258,6 @@ TEST(CachePoolTest, KeepsANewOrGrownValueWhenAllOthersWereUsed) {
   EXPECT_EQ(*b.Get<int>(), 2);
   EXPECT_EQ(c.Get<int>(), nullptr);
   EXPECT_EQ(pool.used(), 2u);
-}
-
-TEST(BindReaderTest, FindsTheBatchsEntryOrElseTheOneThatRefutesIt) {
-  const TopicPartitionId partition;
-  const auto batch = [](int64_t offset, uint32_t crc) {
-    BatchHeader header;
-    header.base_offset = Offset(offset);
-    header.leader_epoch = LeaderEpoch(1);
-    header.crc = crc;
-    return header;
-  };
-  std::string entries;
-  for (int64_t offset : {0, 2, 4, 6})
-    AppendBindEntry(MakeBindEntry(partition, batch(offset, 1), Offset(0)), &entries);
-  sim::SimFileSystem disk(1);
-  PooledFile file(disk, "bind");
-  ASSERT_TRUE(file.Create().ok());
-  ASSERT_TRUE(file.WriteAt(0, entries).ok());
-  for (uint64_t near : {0u, 3u, 9u}) {
-    EXPECT_EQ(*BindReader(file).Find(partition, batch(4, 1), near), 2u);
-    EXPECT_EQ(*BindReader(file).Find(partition, batch(4, 7), near), 2u) << "another batch's entry";
-    EXPECT_EQ(*BindReader(file).Find(partition, batch(3, 1), near), std::nullopt);
-  }
 }
 
 TEST(PooledFileTest, FewHandlesServeManyFiles) {

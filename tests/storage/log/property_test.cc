@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 #include "storage/segment/cache_pool.h"
 #include "tests/sim/sim_file_system.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 #include "tests/storage/log_harness.h"
 #include "tests/storage/log_model.h"
 
@@ -26,16 +26,12 @@ constexpr int kProducers = 3;
 class Story {
  public:
   explicit Story(uint64_t seed)
-      : form_(FormOfSeed(seed)),
-        random_(seed),
-        disk_(seed + 1),
-        h_(disk_, InForm(form_, RandomConfig(random_))) {}
+      : random_(seed), disk_(seed + 1), h_(disk_, Salted(RandomConfig(random_))) {}
 
   void Run() {
     ASSERT_TRUE(h_.Open().ok());
     for (int step = 0; step < kStepsPerSeed; ++step) {
       SCOPED_TRACE(testing::Message() << "step " << step);
-      if (random_.OneIn(25)) MaybeUpgrade(form_, h_);
       Step();
       ASSERT_FALSE(HasAside(disk_)) << "a crash needs no operator";
       if (testing::Test::HasFatalFailure() || testing::Test::HasFailure()) return;
@@ -273,7 +269,6 @@ class Story {
     }
   }
 
-  const LogForm form_;
   Random random_;
   SimFileSystem disk_;
   LogHarness h_;

@@ -25,9 +25,9 @@ LogHistory HistoryOfText(std::string_view log) {
   return history;
 }
 
-// A place has a proven batch (its epoch), an unproven one ('a' for epoch 1), or is torn ('_'),
-// wrong ('#'), a whole but damaged batch ('*'), a rival ('!') or unreadable ('?'). `before` has the
-// predecessor's epoch for each place, where a seal names it. Stretches end as those of ScanLog().
+// A place has a batch (its epoch), or is torn ('_'), wrong ('#'), a whole but damaged batch ('*'),
+// a rival ('!') or unreadable ('?'). `before` has the predecessor's epoch for each place, where a
+// seal names it. Stretches end as those of ScanLog().
 std::vector<Stretch> ScanOfText(std::string_view places, std::string_view before,
                                 std::string_view history) {
   using enum Stretch::Kind;
@@ -39,16 +39,16 @@ std::vector<Stretch> ScanOfText(std::string_view places, std::string_view before
   std::vector<Stretch> scan;
   for (size_t i = 0; i < places.size(); ++i) {
     const char it = places[i];
-    if (!std::isalnum(it)) {
+    if (!std::isdigit(it)) {
       scan.push_back({kDamage.at(it), Offset(0), place(i), it == '*'});
       continue;
     }
     const char named = i < before.size() ? before[i] : ' ';
     if (i == 0 || places[i - 1] != it || (named != ' ' && named != it) ||
         (i < history.size() && history[i - 1] != history[i])) {
-      scan.push_back({.kind = std::isdigit(it) ? kProven : kUnproven,
+      scan.push_back({.kind = kProven,
                       .begin = place(i),
-                      .epoch = std::isdigit(it) ? EpochOfDigit(it) : LeaderEpoch(it - 'a' + 1),
+                      .epoch = EpochOfDigit(it),
                       .epoch_before = EpochOfDigit(named)});
     }
     ++scan.back().batches;
@@ -58,8 +58,8 @@ std::vector<Stretch> ScanOfText(std::string_view places, std::string_view before
   return scan;
 }
 
-constexpr RecoveryFacts kReplicated{.takes_holes = true, .has_replicas = true};
-constexpr RecoveryFacts kOnlyReplica{.takes_holes = true};
+constexpr RecoveryFacts kReplicated{.has_replicas = true};
+constexpr RecoveryFacts kOnlyReplica{};
 
 RecoveryPlan PlanOfText(std::string_view places, std::string_view before, std::string_view history,
                         RecoveryFacts facts = kReplicated) {
@@ -89,32 +89,25 @@ struct RuleRow {
   std::string_view before = "";
 };
 
-constexpr RecoveryFacts kSyncedTwo{
-    .synced_before = Offset(2), .takes_holes = true, .has_replicas = true};
+constexpr RecoveryFacts kSyncedTwo{.synced_before = Offset(2), .has_replicas = true};
 constexpr RecoveryFacts kJudgedAtTwo{
-    .synced_before = Offset(2), .ends_there = true, .takes_holes = true, .has_replicas = true};
-constexpr RecoveryFacts kStartsAtTwo{
-    .log_start = Offset(2), .takes_holes = true, .has_replicas = true};
-constexpr RecoveryFacts kAloneFromTwo{.log_start = Offset(2), .takes_holes = true};
-constexpr RecoveryFacts kBehindEpochTwo{
-    .checked = {LeaderEpoch(2), Offset(0)}, .takes_holes = true, .has_replicas = true};
+    .synced_before = Offset(2), .ends_there = true, .has_replicas = true};
+constexpr RecoveryFacts kStartsAtTwo{.log_start = Offset(2), .has_replicas = true};
+constexpr RecoveryFacts kAloneFromTwo{.log_start = Offset(2)};
+constexpr RecoveryFacts kBehindEpochTwo{.checked = {LeaderEpoch(2), Offset(0)},
+                                        .has_replicas = true};
 
 constexpr RuleRow kRuleRows[] = {
     {RecoveryRule::kNamed, "1122", "1122", "1122"},
-    {RecoveryRule::kNamed, "1122", "aabb", "1122"},
     {RecoveryRule::kUnnamed, "", "1122", "1122"},
     {RecoveryRule::kUnnamed, "11", "1122", "1122"},
     {RecoveryRule::kReplaced, "1333", "1233", "1.33"},
-    {RecoveryRule::kReplaced, "1111", "aaae", "111 sign"},
     {RecoveryRule::kEarlier, "1133", "1122", "1122 sign"},
     {RecoveryRule::kLater, "1113", "122", "1 sign aside"},
-    {RecoveryRule::kOutvoted, "", "1e11", "1.11"},
-    {RecoveryRule::kOutvoted, "", "aeaa", "1.11"},
-    {RecoveryRule::kOutvoted, "", "222a", "222 sign aside"},
+    {RecoveryRule::kOutvoted, "", "1511", "15 sign aside"},
+    {RecoveryRule::kOutvoted, "", "2221", "222 sign aside"},
     {RecoveryRule::kOutvoted, "", "12", ".2", kBehindEpochTwo},
-    {RecoveryRule::kOutvoted, "", "aaea", "115 sign aside", kOnlyReplica},
     {RecoveryRule::kOutvoted, "1133", "1122", "11 sign aside", kReplicated, " 122"},
-    {RecoveryRule::kUndecided, "", "aaea", "11 sign aside"},
     {RecoveryRule::kDisowned, "", "1122", "1.22", kReplicated, " 122"},
     {RecoveryRule::kDisowned, "", "1233", "1.33", kReplicated, " 113"},
     {RecoveryRule::kDamagedBreak, "1", "1#11", "1.11"},
@@ -135,7 +128,6 @@ constexpr RuleRow kRuleRows[] = {
     {RecoveryRule::kKeptTail, "1", "11_!", "11 sign aside"},
     {RecoveryRule::kRefused, "1", "11?", "refused"},
     {RecoveryRule::kRefused, "1", "1?11", "refused", kOnlyReplica},
-    {RecoveryRule::kRefused, "", "1#11", "refused", RecoveryFacts()},
 };
 
 TEST(RecoveryRulesTest, EachRuleHasItsOutcome) {

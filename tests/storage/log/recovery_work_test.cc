@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "storage/log/recovery_budget.h"
 #include "tests/sim/sim_file_system.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 
 namespace catamaran::storage {
 namespace {
@@ -35,7 +35,7 @@ class RecoveryWorkTest : public testing::Test {
   }
 
   sim::SimFileSystem disk_{1};
-  LogHarness h_{disk_, InForm(LogForm::kSealed)};
+  LogHarness h_{disk_, Salted()};
 };
 
 // A leader that has lost its followers takes checkpoints of records that it will have to remove.
@@ -99,7 +99,7 @@ TEST_F(RecoveryWorkTest, ManyBusyLogsStayWithinOneBudget) {
   const auto budget = std::make_shared<RecoveryBudget>(kBudgetBytes);
   std::list<LogHarness> logs;
   for (int i = 0; i < 50; ++i) {
-    logs.emplace_back(disk_, InForm(FormOfSeed(i), {.recovery_budget = budget}), Cat("t", i, "-3"));
+    logs.emplace_back(disk_, Salted({.recovery_budget = budget}), Cat("t", i, "-3"));
     ASSERT_TRUE(logs.back().Open().ok());
   }
   for (int round = 0; round < 30; ++round) {

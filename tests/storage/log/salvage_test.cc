@@ -6,10 +6,9 @@
 #include "gtest/gtest.h"
 #include "storage/journal/journal.h"
 #include "storage/journal/journal_file.h"
-#include "storage/segment/binding.h"
 #include "storage/segment/segment.h"
 #include "tests/sim/sim_file_system.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 #include "tests/storage/log_harness.h"
 
 namespace catamaran::storage {
@@ -19,14 +18,10 @@ enum class Stop : uint8_t { kClean, kKilled, kKilledWithoutCheckpoint };
 
 // Two equal logs of 30 batches with 3 records each, in 5 segments and 3 epochs.
 struct TwoLogs {
-  TwoLogs(LogForm form, Stop stop, Offset start = Offset(0), bool opens_damaged = true)
-      : config(InForm(form, {.segment_bytes = 4 << 10,
-                             .index_interval_bytes = 1'000,
-                             .opens_damaged = opens_damaged})) {
+  explicit TwoLogs(Stop stop, Offset start = Offset(0)) {
     for (LogHarness* each : {&good, &bad}) {
       EXPECT_TRUE(each->Open().ok());
       for (int i = 0; i < 30; ++i) {
-        if (i == 17) MaybeUpgrade(form, *each);
         const BatchSpec batch{
             3, 200, TimestampMs(1'000), ProducerId(i % 4), ProducerEpoch(0), Sequence(i / 4 * 3)};
         EXPECT_TRUE(each->Append(batch, LeaderEpoch(2 + i / 11)).ok());
@@ -47,9 +42,7 @@ struct TwoLogs {
     DropCaches();
   }
 
-  static std::string PathOf(int64_t base, std::string_view suffix = kLogSuffix) {
-    return "topic-3/" + SegmentFileName(Offset(base), suffix);
-  }
+  void LoseHistory() { EXPECT_TRUE(disk.Remove("topic-3/history").ok()); }
   void Shorten(const std::string& path, uint64_t size) {
     EXPECT_TRUE((*disk.Open(path, OpenMode::kReadWrite))->Truncate(size).ok());
   }
@@ -103,52 +96,27 @@ struct TwoLogs {
     EXPECT_EQ(bad.log().epochs().back(), good.log().epochs().back());
   }
 
-  const LogConfig config;
+  const LogConfig config = Salted({.segment_bytes = 4 << 10, .index_interval_bytes = 1'000});
   sim::SimFileSystem good_disk{1};
   sim::SimFileSystem disk{2};
   LogHarness good{good_disk, config};
   LogHarness bad{disk, config};
 };
 
-class SalvageTest : public testing::TestWithParam<LogForm> {};
-INSTANTIATE_TEST_SUITE_P(Forms, SalvageTest, testing::ValuesIn(kLogForms),
-                         testing::PrintToStringParamName());
-
-TEST(TornBindEntryTest, ItDoesNotComeBackToRefuteARetry) {
-  for (uint64_t seed = 0; seed < 40; ++seed) {
-    sim::SimFileSystem disk(seed);
-    LogHarness log(disk, {.seals = false});
-    ASSERT_TRUE(log.Open().ok() && log.Append(BatchSpec(), LeaderEpoch(1)).ok() &&
-                log.Append(BatchSpec(), LeaderEpoch(1)).ok());
-    const Offset end = log.log().end();
-    log.Drop();
-    for (const auto& [suffix, size] :
-         {std::pair(kLogSuffix, MakeBatch({}).size()), {kBindSuffix, 2 * kBindEntryBytes - 2}}) {
-      const auto file = *disk.Open(TwoLogs::PathOf(0, suffix), OpenMode::kReadWrite);
-      ASSERT_TRUE(file->Truncate(size).ok() && file->SyncData().ok());
-    }
-    ASSERT_TRUE(log.Open().ok() && log.Append(BatchSpec(), LeaderEpoch(2)).ok() && log.Sync().ok());
-    log.Drop();
-    disk.Restart(sim::SimCrash::kPowerLoss);
-    ASSERT_TRUE(log.Open().ok());
-    EXPECT_EQ(log.log().end(), end) << seed;
-  }
-}
-
-TEST_P(SalvageTest, ADamagedOffsetDoesNotEndAHole) {
+TEST(SalvageTest, ADamagedOffsetDoesNotEndAHole) {
   for (uint64_t first = 0; first < 4; ++first) {
     for (const auto& [byte, bit] : {std::pair(4u, 1), {7u, 0}, {7u, 1}}) {
       SCOPED_TRACE(testing::Message() << first << " " << byte << " " << bit);
-      TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
+      TwoLogs logs(Stop::kKilledWithoutCheckpoint);
       const uint64_t size = logs.good.ReadBatches(Offset(75))->front().size();
-      ASSERT_TRUE(logs.disk.FlipBit(logs.PathOf(75), first * size + 100, 0));
-      ASSERT_TRUE(logs.disk.FlipBit(logs.PathOf(75), (first + 1) * size + byte, bit));
+      ASSERT_TRUE(logs.disk.FlipBit(SegmentPath(75), first * size + 100, 0));
+      ASSERT_TRUE(logs.disk.FlipBit(SegmentPath(75), (first + 1) * size + byte, bit));
       logs.ExpectToHeal();
     }
   }
 }
 
-TEST_P(SalvageTest, EachHarmOfEachFileHeals) {
+TEST(SalvageTest, EachHarmOfEachFileHeals) {
   using Harm = std::function<void(TwoLogs&, const std::string&, uint64_t)>;
   const std::map<std::string, Harm> harms = {
       {"first bit", [](TwoLogs& logs, auto& path, auto) { logs.disk.FlipBit(path, 0, 0); }},
@@ -164,47 +132,40 @@ TEST_P(SalvageTest, EachHarmOfEachFileHeals) {
       {"missing", [](TwoLogs& logs, auto& path, auto) { logs.disk.Remove(path).IgnoreError(); }},
   };
   for (Stop stop : {Stop::kClean, Stop::kKilled, Stop::kKilledWithoutCheckpoint}) {
-    const std::vector<FileInfo> files = *TwoLogs(GetParam(), stop).disk.List("topic-3");
+    const std::vector<FileInfo> files = *TwoLogs(stop).disk.List("topic-3");
     for (const FileInfo& file : files) {
       for (const auto& [name, harm] : harms) {
         SCOPED_TRACE(file.name + ": " + name + ", stop " + std::to_string(static_cast<int>(stop)));
-        TwoLogs logs(GetParam(), stop);
+        TwoLogs logs(stop);
         harm(logs, "topic-3/" + file.name, file.size);
         // No other file of the log knows this segment. Only the broker's high watermarks do.
-        const bool is_traceless = GetParam() != LogForm::kPlain && stop != Stop::kClean &&
-                                  name == "missing" && "topic-3/" + file.name == logs.PathOf(75);
+        const bool is_traceless =
+            stop != Stop::kClean && name == "missing" && "topic-3/" + file.name == SegmentPath(75);
         logs.ExpectToHeal(/*shows_loss=*/!is_traceless);
       }
     }
   }
 }
 
-TEST_P(SalvageTest, AMissingFirstSegmentDoesNotMoveTheLogStart) {
-  for (bool opens_damaged : {false, true}) {
-    TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint, Offset(0), opens_damaged);
-    for (auto suffix : {kLogSuffix, kBindSuffix})
-      logs.disk.Remove(logs.PathOf(0, suffix)).IgnoreError();
-    if (logs.config.opens_damaged) {
-      logs.ExpectToHeal();
-    } else {
-      EXPECT_EQ(ReasonOf(logs.bad.Open()), Reason::kCorruptLog);
-    }
-  }
+TEST(SalvageTest, AMissingFirstSegmentDoesNotMoveTheLogStart) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  ASSERT_TRUE(logs.disk.Remove(SegmentPath(0)).ok());
+  logs.ExpectToHeal();
 }
 
-TEST_P(SalvageTest, ALogThatStartsWithinAMissingBatchGetsAllOfIt) {
-  TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint, Offset(4));
-  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(0)).ok());
+TEST(SalvageTest, ALogThatStartsWithinAMissingBatchGetsAllOfIt) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint, Offset(4));
+  ASSERT_TRUE(logs.disk.Remove(SegmentPath(0)).ok());
   ASSERT_TRUE(logs.bad.Open().ok());
   ASSERT_EQ(logs.FillHoles(), absl::OkStatus());
   EXPECT_TRUE(logs.bad.ReadBatches(Offset(4)) == logs.good.ReadBatches(Offset(4)));
 }
 
-TEST_P(SalvageTest, AHoleThatBeginsAmongDeletedRecordsKeepsItsEpochs) {
+TEST(SalvageTest, AHoleThatBeginsAmongDeletedRecordsKeepsItsEpochs) {
   for (const int64_t start : {31, 32}) {  // the epoch 3 begins at 33, and the next segment at 45
-    TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint, Offset(start));
+    TwoLogs logs(Stop::kKilledWithoutCheckpoint, Offset(start));
     logs.disk.Remove("topic-3/checkpoint").IgnoreError();
-    logs.Shorten(logs.PathOf(30), 100);
+    logs.Shorten(SegmentPath(30), 100);
     for (int life = 0; life < 2; ++life) {
       ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
       ASSERT_FALSE(logs.bad.log().holes().empty());
@@ -215,41 +176,21 @@ TEST_P(SalvageTest, AHoleThatBeginsAmongDeletedRecordsKeepsItsEpochs) {
   }
 }
 
-TEST(PlainSalvageTest, AnEntryOfADeletedBatchProvesNoEpochOfAHole) {
-  // The segment's batches begin at 30, 33, 36, 39 and 42.
-  for (const auto& [entries, bound_before] : {std::pair(2, 0), std::pair(5, 43)}) {
-    TwoLogs logs(LogForm::kPlain, Stop::kKilledWithoutCheckpoint, Offset(40));
-    logs.disk.Remove("topic-3/checkpoint").IgnoreError();
-    logs.Shorten(logs.PathOf(30), 100);
-    logs.Shorten(logs.PathOf(30, kBindSuffix), entries * kBindEntryBytes);
-    for (int life = 0; life < 2; ++life) {
-      ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
-      ASSERT_FALSE(logs.bad.log().holes().empty());
-      EXPECT_EQ(logs.bad.log().holes().front().bound_before, Offset(bound_before));
-      EXPECT_EQ(logs.bad.log().EpochAt(Offset(40)), LeaderEpoch(3));
-      logs.bad.Drop();
-    }
-    ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
-    ASSERT_EQ(logs.FillHoles(), absl::OkStatus());
-    EXPECT_TRUE(logs.bad.ReadBatches(Offset(40)) == logs.good.ReadBatches(Offset(40)));
-  }
-}
-
-TEST_P(SalvageTest, TheCheckpointStandsInForALostLogStart) {
-  TwoLogs logs(GetParam(), Stop::kClean, Offset(20));
+TEST(SalvageTest, TheCheckpointStandsInForALostLogStart) {
+  TwoLogs logs(Stop::kClean, Offset(20));
   ASSERT_TRUE(logs.disk.Remove("topic-3/log-start").ok());
   ASSERT_TRUE(logs.bad.Open().ok());
   EXPECT_EQ(logs.bad.log().log_start(), Offset(20));
   EXPECT_TRUE(logs.bad.log().holes().empty());
 }
 
-TEST_P(SalvageTest, DeletedSegmentsAreNoHoleIfAnIdleLogCrashesAndLosesItsLogStart) {
+TEST(SalvageTest, DeletedSegmentsAreNoHoleIfAnIdleLogCrashesAndLosesItsLogStart) {
   for (const Offset start : {Offset(50), Offset(90)}) {  // some segments, and all
-    TwoLogs logs(GetParam(), Stop::kClean);
+    TwoLogs logs(Stop::kClean);
     ASSERT_TRUE(logs.bad.Open().ok());
     ASSERT_TRUE(logs.bad.DeleteRecords(start).ok());
     ASSERT_TRUE(logs.bad.Maintain().ok());
-    ASSERT_FALSE(logs.disk.Stat(logs.PathOf(0)).ok());
+    ASSERT_FALSE(logs.disk.Stat(SegmentPath(0)).ok());
     logs.bad.Drop();
     logs.Shorten("topic-3/log-start", 3);
     ASSERT_TRUE(logs.bad.Open().ok());
@@ -258,8 +199,8 @@ TEST_P(SalvageTest, DeletedSegmentsAreNoHoleIfAnIdleLogCrashesAndLosesItsLogStar
   }
 }
 
-TEST_P(SalvageTest, AStopJustAfterADeletionLeavesACheckpointThatKnowsOfIt) {
-  TwoLogs logs(GetParam(), Stop::kClean);
+TEST(SalvageTest, AStopJustAfterADeletionLeavesACheckpointThatKnowsOfIt) {
+  TwoLogs logs(Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok());
   ASSERT_TRUE(logs.Run(*logs.bad.log().DeleteRecordsBefore(Offset(50), Offset(90))).ok());
   ASSERT_TRUE(logs.bad.Close().ok());
@@ -268,9 +209,9 @@ TEST_P(SalvageTest, AStopJustAfterADeletionLeavesACheckpointThatKnowsOfIt) {
   EXPECT_EQ(logs.bad.log().log_start(), Offset(50));
 }
 
-TEST_P(SalvageTest, TheSignOfACutOutlastsRestartsUntilItIsForgotten) {
-  TwoLogs logs(GetParam(), Stop::kClean);
-  logs.Shorten(logs.PathOf(75), 100);
+TEST(SalvageTest, TheSignOfACutOutlastsRestartsUntilItIsForgotten) {
+  TwoLogs logs(Stop::kClean);
+  logs.Shorten(SegmentPath(75), 100);
   ASSERT_TRUE(logs.bad.Open().ok());
   EXPECT_EQ(logs.bad.log().once_committed(), (LogMark{LeaderEpoch(4), Offset(90)}));
   ASSERT_TRUE(logs.bad.Close().ok());
@@ -283,9 +224,9 @@ TEST_P(SalvageTest, TheSignOfACutOutlastsRestartsUntilItIsForgotten) {
   EXPECT_FALSE(logs.bad.log().is_cut());
 }
 
-TEST_P(SalvageTest, NoCheckpointHidesAHoleUntilItIsAccepted) {
-  TwoLogs logs(GetParam(), Stop::kKilled);
-  logs.disk.FlipBit(logs.PathOf(60), 1'000, 0);
+TEST(SalvageTest, NoCheckpointHidesAHoleUntilItIsAccepted) {
+  TwoLogs logs(Stop::kKilled);
+  logs.disk.FlipBit(SegmentPath(60), 1'000, 0);
   for (int start = 0; start < 2; ++start) {
     ASSERT_TRUE(logs.bad.Open().ok());
     ASSERT_EQ(logs.bad.log().holes().size(), 1u) << "a checkpoint has hidden the hole";
@@ -303,12 +244,12 @@ TEST_P(SalvageTest, NoCheckpointHidesAHoleUntilItIsAccepted) {
   EXPECT_EQ(logs.bad.ReadBatches(Offset(66))->size(), 9u);
 }
 
-TEST_P(SalvageTest, APowerFailureAtAnyPointOfTheHealingLosesNoOtherBatch) {
+TEST(SalvageTest, APowerFailureAtAnyPointOfTheHealingLosesNoOtherBatch) {
   for (uint64_t operations = 1;; ++operations) {
     SCOPED_TRACE(operations);
-    TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
-    ASSERT_TRUE(logs.disk.Remove(logs.PathOf(0)).ok() && logs.disk.SyncAll().ok());
-    logs.disk.Damage(logs.PathOf(45), 1'024, std::string(512, '\0'));
+    TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+    ASSERT_TRUE(logs.disk.Remove(SegmentPath(0)).ok() && logs.disk.SyncAll().ok());
+    logs.disk.Damage(SegmentPath(45), 1'024, std::string(512, '\0'));
     logs.disk.SetCrashAfter(operations);
     if (logs.bad.Open().ok() && logs.FillHoles().ok() && !logs.disk.crashed()) break;
     logs.bad.Drop();
@@ -319,12 +260,12 @@ TEST_P(SalvageTest, APowerFailureAtAnyPointOfTheHealingLosesNoOtherBatch) {
   }
 }
 
-TEST_P(SalvageTest, ATruncationCutsWhereItShouldOrNowhere) {
+TEST(SalvageTest, ATruncationCutsWhereItShouldOrNowhere) {
   for (uint64_t at = 0; at < 2'000; at += 11) {
     SCOPED_TRACE(at);
-    TwoLogs logs(GetParam(), Stop::kClean);
+    TwoLogs logs(Stop::kClean);
     ASSERT_TRUE(logs.bad.Open().ok());
-    logs.disk.FlipBit(logs.PathOf(75), at, 0);
+    logs.disk.FlipBit(SegmentPath(75), at, 0);
     if (!logs.bad.Truncate(Offset(84)).ok()) {
       ASSERT_EQ(logs.bad.log().end(), Offset(90));
       ASSERT_TRUE(logs.bad.log().health().ok() && logs.bad.log().TakeSuspect().has_value());
@@ -335,49 +276,39 @@ TEST_P(SalvageTest, ATruncationCutsWhereItShouldOrNowhere) {
   }
 }
 
-TEST_P(SalvageTest, ADamagedHeaderAmongDeletedRecordsHidesNoOthers) {
+TEST(SalvageTest, ADamagedHeaderAmongDeletedRecordsHidesNoOthers) {
   for (uint64_t at = 0; at < kBatchHeaderBytes; ++at) {
     SCOPED_TRACE(at);
-    TwoLogs logs(GetParam(), Stop::kClean, /*start=*/Offset(18));
-    logs.disk.FlipBit(logs.PathOf(15), at, 5);
+    TwoLogs logs(Stop::kClean, /*start=*/Offset(18));
+    logs.disk.FlipBit(SegmentPath(15), at, 5);
     ASSERT_TRUE(logs.bad.Open().ok());
     ASSERT_TRUE(logs.bad.ReadBatches(Offset(18)) == logs.good.ReadBatches(Offset(18)));
   }
 }
 
-TEST_P(SalvageTest, ATruncationFailsIfTheFileWasReplacedByACopy) {
-  TwoLogs logs(GetParam(), Stop::kKilled);
+TEST(SalvageTest, ATruncationFailsIfTheFileWasReplacedByACopy) {
+  TwoLogs logs(Stop::kKilled);
   ASSERT_TRUE(logs.bad.Open().ok());
   MaintenanceJob job = *logs.bad.log().TruncateTo(Offset(81), logs.bad.now);
-  const std::string path = logs.PathOf(75);
+  const std::string path = SegmentPath(75);
   ASSERT_TRUE(WriteFileAtomically(logs.disk, path, *ReadWholeFile(logs.disk, path, 1 << 20)).ok());
   EXPECT_EQ(ReasonOf(logs.Run(std::move(job))), Reason::kCorruptLog) << "the cut batches are back";
 }
 
-TEST(PlainSalvageTest, NoAppendContinuesAReplacedBatchOfAnOlderCopy) {
+TEST(SalvageTest, NoAppendContinuesAReplacedBatchOfAnOlderCopy) {
   for (const bool by_replay : {false, true}) {
     SCOPED_TRACE(by_replay);
     sim::SimFileSystem disk(1);
     Journal journal(disk, Random(1), {.file_bytes = 1 << 20});
-    const LogConfig config{.uses_journal = by_replay, .seals = false};
+    const LogConfig config{.uses_journal = by_replay};
     LogHarness h(journal, config);
     ASSERT_TRUE(h.Open().ok() && h.Append({.records = 1}, LeaderEpoch(1)).ok());
-    std::map<std::string, std::string> older;
-    for (std::string_view suffix : {kLogSuffix, kBindSuffix}) {
-      const std::string path = "topic-3/" + SegmentFileName(Offset(0), suffix);
-      older[path] = *ReadWholeFile(disk, path, 1 << 20);
-    }
-    const auto restore = [&] {
-      for (const auto& [path, bytes] : older) {
-        const std::shared_ptr<File> file = *disk.Open(path, OpenMode::kReadWrite);
-        ASSERT_TRUE(file->WriteAt(0, bytes).ok() && file->Truncate(bytes.size()).ok());
-      }
-    };
+    const LogFiles older = {{SegmentPath(0), ReadLogFiles(disk).at(SegmentPath(0))}};
     ASSERT_TRUE(h.Truncate(Offset(0)).ok() && h.Append({.records = 1}, LeaderEpoch(2)).ok());
     ASSERT_TRUE(h.log().TakeSync().files.front()->SyncData().ok());
-    if (!by_replay) restore();
+    if (!by_replay) WriteLogFiles(disk, older);
     ASSERT_TRUE(h.Append({.records = 1}, LeaderEpoch(2)).ok() && h.Sync(&journal).ok());
-    if (by_replay) restore();
+    if (by_replay) WriteLogFiles(disk, older);
     h.Drop();
     ASSERT_TRUE(ReplayJournal(disk, UINT64_MAX).ok());
     LogHarness after(disk, config);
@@ -386,56 +317,56 @@ TEST(PlainSalvageTest, NoAppendContinuesAReplacedBatchOfAnOlderCopy) {
   }
 }
 
-TEST(PlainSalvageTest, AnIdentityWithAWrongBitNeedsNoBatchAsProof) {
+TEST(SalvageTest, AnIdentityWithAWrongBitNeedsNoBatchAsProof) {
   sim::SimFileSystem disk(1);
-  LogHarness h(disk, {.seals = false});
+  LogHarness h(disk);
   ASSERT_TRUE(h.Open().ok() && h.Append({.records = 1}).ok());
   h.Drop();
-  ASSERT_TRUE(disk.FlipBit("topic-3/topic-id", 20, 0));
+  ASSERT_TRUE(disk.Remove("topic-3/history").ok() && disk.FlipBit("topic-3/topic-id", 20, 0));
   const auto file = disk.Open("topic-3/00000000000000000000.log", OpenMode::kReadWrite);
   ASSERT_TRUE((*file)->Truncate(30).ok());
   ASSERT_EQ(h.Open(), absl::OkStatus());
   EXPECT_TRUE(h.log().is_cut());
 }
 
-TEST(PlainSalvageTest, AnyBoundBatchProvesALostIdentity) {
-  for (const std::string_view suffix : {kLogSuffix, kBindSuffix}) {
-    TwoLogs logs(LogForm::kPlain, Stop::kKilledWithoutCheckpoint);
-    ASSERT_TRUE(logs.disk.Remove("topic-3/topic-id").ok());
-    const std::vector<FileInfo> files = *logs.disk.List("topic-3");
-    for (const FileInfo& file : files) {
-      if (file.name.ends_with(suffix)) logs.disk.FlipBit("topic-3/" + file.name, 14, 0);
-    }
-    LogIdentity other = logs.good.log().identity();
-    other.partition.partition = PartitionIndex(4);
-    EXPECT_EQ(ReasonOf(PartitionLog::Open(logs.disk, other, logs.config, logs.bad.now).status()),
-              Reason::kCorruptLog);
-    logs.ExpectToHeal();
+TEST(SalvageTest, AnyIntactBatchProvesALostIdentity) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  logs.LoseHistory();
+  ASSERT_TRUE(logs.disk.Remove("topic-3/topic-id").ok());
+  const std::vector<FileInfo> files = *logs.disk.List("topic-3");
+  for (const FileInfo& file : files) {
+    if (file.name.ends_with(kLogSuffix)) logs.disk.FlipBit("topic-3/" + file.name, 14, 0);
   }
+  LogIdentity other = logs.good.log().identity();
+  other.partition.partition = PartitionIndex(4);
+  EXPECT_EQ(ReasonOf(PartitionLog::Open(logs.disk, other, logs.config, logs.bad.now).status()),
+            Reason::kCorruptLog);
+  logs.ExpectToHeal();
 }
 
-TEST_P(SalvageTest, ASegmentThatVanishesIsDamageAndNoDeletion) {
-  TwoLogs logs(GetParam(), Stop::kClean);
+TEST(SalvageTest, ASegmentThatVanishesIsDamageAndNoDeletion) {
+  TwoLogs logs(Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok());
-  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(15)).ok());
+  ASSERT_TRUE(logs.disk.Remove(SegmentPath(15)).ok());
   EXPECT_EQ(ReasonOf(logs.bad.Read(Offset(15)).status()), Reason::kCorruptLog);
   ASSERT_EQ(logs.Scrub(), absl::OkStatus());
   EXPECT_TRUE(logs.bad.ReadBatches(Offset(0)) == logs.good.ReadBatches(Offset(0)));
 }
 
 // An older copy of a segment can be from before the log was copied again, with other boundaries.
-TEST_P(SalvageTest, ASegmentEndsWhereTheNextOneBegins) {
-  TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
-  const std::string more = *ReadWholeFile(logs.disk, logs.PathOf(30), 1 << 20);
-  const auto file = *logs.disk.Open(logs.PathOf(15), OpenMode::kReadWrite);
+TEST(SalvageTest, ASegmentEndsWhereTheNextOneBegins) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  const std::string more = *ReadWholeFile(logs.disk, SegmentPath(30), 1 << 20);
+  const auto file = *logs.disk.Open(SegmentPath(15), OpenMode::kReadWrite);
   ASSERT_TRUE(file->WriteAt(*file->Size(), more.substr(0, 1'000)).ok());
   logs.ExpectToHeal();
 }
 
-TEST(PlainSalvageTest, AnEmptiedLogThatNothingNamesStartsOver) {
-  TwoLogs logs(LogForm::kPlain, Stop::kClean);
+TEST(SalvageTest, AnEmptiedLogThatNothingNamesStartsOver) {
+  TwoLogs logs(Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok() && logs.bad.DeleteRecords(Offset(90)).ok());
   ASSERT_TRUE(logs.bad.Maintain().ok() && logs.bad.Close().ok());
+  logs.LoseHistory();
   ASSERT_TRUE(logs.disk.Remove("topic-3/topic-id").ok());
   ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
   EXPECT_TRUE(logs.bad.log().is_cut());
@@ -445,13 +376,16 @@ TEST(PlainSalvageTest, AnEmptiedLogThatNothingNamesStartsOver) {
 }
 
 // With the end 0, it would seem to have lost committed records, and couldn't lead.
-TEST_P(SalvageTest, AnEmptiedLogKeepsItsStartIfAnythingNamesIt) {
-  for (const bool is_remembered : {false, true}) {
-    TwoLogs logs(GetParam(), Stop::kClean);
+TEST(SalvageTest, AnEmptiedLogKeepsItsStartIfAnythingNamesIt) {
+  for (const std::string_view proof : {"history", "other bits", "marks"}) {
+    SCOPED_TRACE(proof);
+    const bool is_remembered = proof == "marks";
+    TwoLogs logs(Stop::kClean);
     ASSERT_TRUE(logs.bad.Open().ok() && logs.bad.DeleteRecords(Offset(90)).ok());
     ASSERT_TRUE(logs.bad.Maintain().ok() && logs.bad.Close().ok());
     logs.disk.FlipBit("topic-3/topic-id", 20, 0);
-    ASSERT_TRUE(!is_remembered || logs.disk.Remove("topic-3/topic-id").ok());
+    if (proof != "history") logs.LoseHistory();
+    ASSERT_TRUE(proof == "other bits" || logs.disk.Remove("topic-3/topic-id").ok());
     const auto log = PartitionLog::Open(logs.disk, logs.good.log().identity(), logs.config,
                                         logs.bad.now, Offset(is_remembered ? 90 : 0));
     ASSERT_EQ(log.status(), absl::OkStatus());
@@ -462,9 +396,9 @@ TEST_P(SalvageTest, AnEmptiedLogKeepsItsStartIfAnythingNamesIt) {
   }
 }
 
-TEST_P(SalvageTest, ATruncationOfAllRecordsKeepsTheStartWhicheverFileIsLost) {
+TEST(SalvageTest, ATruncationOfAllRecordsKeepsTheStartWhicheverFileIsLost) {
   for (const std::string lost : {"topic-3/log-start", "topic-3/topic-id"}) {
-    TwoLogs logs(GetParam(), Stop::kClean, Offset(30));
+    TwoLogs logs(Stop::kClean, Offset(30));
     ASSERT_TRUE(logs.bad.Open().ok() && logs.disk.Remove(lost).ok());
     ASSERT_EQ(logs.Run(*logs.bad.log().TruncateTo(Offset(30), logs.bad.now)), absl::OkStatus());
     EXPECT_EQ(logs.bad.log().end(), Offset(30)) << lost;
@@ -476,21 +410,26 @@ TEST_P(SalvageTest, ATruncationOfAllRecordsKeepsTheStartWhicheverFileIsLost) {
   }
 }
 
-TEST(PlainSalvageTest, ALogThatNothingNamesOpensOnlyIfItsRecordsAreRemembered) {
-  TwoLogs logs(LogForm::kPlain, Stop::kClean);
+TEST(SalvageTest, ALogThatNothingNamesOpensOnlyIfItsRecordsAreRemembered) {
+  TwoLogs logs(Stop::kClean);
   const std::vector<FileInfo> files = *logs.disk.List("topic-3");
   for (const FileInfo& file : files) {
     if (!file.name.ends_with(kLogSuffix)) logs.Shorten("topic-3/" + file.name, 0);
   }
-  EXPECT_EQ(ReasonOf(logs.bad.Open()), Reason::kCorruptLog);
-  const auto log = PartitionLog::Open(logs.disk, logs.good.log().identity(), logs.config,
-                                      logs.bad.now, Offset(90));
+  LogConfig config = logs.config;
+  ++config.salt;  // so no seal names it
+  const auto open = [&](Offset remembered) {
+    return PartitionLog::Open(logs.disk, logs.good.log().identity(), config, logs.bad.now,
+                              remembered);
+  };
+  EXPECT_EQ(ReasonOf(open(Offset(0)).status()), Reason::kCorruptLog);
+  const auto log = open(Offset(90));
   ASSERT_EQ(log.status(), absl::OkStatus());
-  EXPECT_EQ((*log)->end(), Offset(90));
+  EXPECT_TRUE((*log)->is_cut() && HasAside(logs.disk));
 }
 
-TEST_P(SalvageTest, ALogWithZerosInAllFilesStartsOver) {
-  TwoLogs logs(GetParam(), Stop::kClean);
+TEST(SalvageTest, ALogWithZerosInAllFilesStartsOver) {
+  TwoLogs logs(Stop::kClean);
   const std::vector<FileInfo> files = *logs.disk.List("topic-3");
   for (const FileInfo& file : files) {
     logs.disk.Damage("topic-3/" + file.name, 0, std::string(file.size, '\0'));
@@ -498,23 +437,23 @@ TEST_P(SalvageTest, ALogWithZerosInAllFilesStartsOver) {
   logs.ExpectToHeal();
 }
 
-TEST_P(SalvageTest, ALogWithoutATopicIdOpensIfItsFirstBatchIsCut) {
+TEST(SalvageTest, ALogWithoutATopicIdOpensIfItsFirstBatchIsCut) {
   for (const uint64_t size : {kBatchHeaderBytes - 1, kBatchHeaderBytes}) {
-    TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
+    TwoLogs logs(Stop::kKilledWithoutCheckpoint);
     const std::vector<FileInfo> files = *logs.disk.List("topic-3");
     for (const FileInfo& file : files) {
       if (file.name.ends_with(kLogSuffix)) logs.Shorten("topic-3/" + file.name, size);
     }
     logs.Shorten("topic-3/topic-id", 3);
+    if (size < kBatchHeaderBytes) logs.LoseHistory();  // such a log has nothing to lose
     logs.ExpectToHeal();
   }
 }
 
-TEST_P(SalvageTest, AnAcceptedHoleKeepsItsEpochAndIsNoDeletion) {
-  TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
-  logs.disk.Damage(logs.PathOf(0), 0, std::string(100, '\0'));
-  ASSERT_EQ(logs.disk.Remove(logs.PathOf(0, kBindSuffix)).ok(), GetParam() != LogForm::kSealed);
-  logs.disk.FlipBit(logs.PathOf(30), 1'000, 0);  // the first batch of epoch 3
+TEST(SalvageTest, AnAcceptedHoleKeepsItsEpochAndIsNoDeletion) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  logs.disk.Damage(SegmentPath(0), 0, std::string(100, '\0'));
+  logs.disk.FlipBit(SegmentPath(30), 1'000, 0);  // the first batch of epoch 3
   ASSERT_TRUE(logs.bad.Open().ok());
   logs.bad.log().AcceptHoles();
   ASSERT_TRUE(logs.bad.Close().ok() && logs.bad.Open().ok());
@@ -522,10 +461,10 @@ TEST_P(SalvageTest, AnAcceptedHoleKeepsItsEpochAndIsNoDeletion) {
   EXPECT_EQ(logs.bad.log().log_start(), Offset(0));
 }
 
-TEST(PlainSalvageTest, AHoleTakesItsEpochsFromBatchesThatDontFit) {
-  TwoLogs logs(LogForm::kPlain, Stop::kKilledWithoutCheckpoint);
-  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(30)).ok() &&
-              logs.disk.Remove(logs.PathOf(30, kBindSuffix)).ok());
+TEST(SalvageTest, AHoleTakesItsEpochsFromBatchesThatDontFit) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  logs.LoseHistory();
+  ASSERT_TRUE(logs.disk.Remove(SegmentPath(30)).ok());
   ASSERT_TRUE(logs.bad.Open().ok());
   ASSERT_NE(logs.bad.log().epochs(), logs.good.log().epochs());
   const Buffer compacted =
@@ -537,12 +476,10 @@ TEST(PlainSalvageTest, AHoleTakesItsEpochsFromBatchesThatDontFit) {
   EXPECT_EQ(logs.bad.log().epochs(), logs.good.log().epochs());
 }
 
-TEST(PlainSalvageTest, AHoleTakesNoEpochWhoseEndIsUnknown) {
-  TwoLogs logs(LogForm::kPlain, Stop::kKilledWithoutCheckpoint);
-  for (const int64_t base : {30, 45, 60}) {
-    ASSERT_TRUE(logs.disk.Remove(logs.PathOf(base)).ok() &&
-                logs.disk.Remove(logs.PathOf(base, kBindSuffix)).ok());
-  }
+TEST(SalvageTest, AHoleTakesNoEpochWhoseEndIsUnknown) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  logs.LoseHistory();
+  for (const int64_t base : {30, 45, 60}) ASSERT_TRUE(logs.disk.Remove(SegmentPath(base)).ok());
   ASSERT_TRUE(logs.bad.Open().ok());
   const Buffer part = Buffer::FromString(MakeFillerBatch(Offset(0), Offset(33), LeaderEpoch(2)) +
                                          MakeFillerBatch(Offset(33), Offset(40), LeaderEpoch(3)));
@@ -550,19 +487,12 @@ TEST(PlainSalvageTest, AHoleTakesNoEpochWhoseEndIsUnknown) {
   EXPECT_NE(logs.bad.log().EpochAt(Offset(70)), LeaderEpoch(3));
 }
 
-TEST(PlainSalvageTest, ARaisedEpochWithoutABindEntryIsAHole) {
-  TwoLogs logs(LogForm::kPlain, Stop::kKilledWithoutCheckpoint);
-  logs.Shorten(logs.PathOf(15, kBindSuffix), 0);
-  logs.disk.FlipBit(logs.PathOf(15), 15, 6);
-  logs.ExpectToHeal();
-}
-
-TEST_P(SalvageTest, ARepairOverwritesNoIntactBatch) {
-  TwoLogs logs(GetParam(), Stop::kClean);
+TEST(SalvageTest, ARepairOverwritesNoIntactBatch) {
+  TwoLogs logs(Stop::kClean);
   sim::SimFileSystem disk(3);
   LogHarness other(disk, logs.config);
   ASSERT_TRUE(other.Open().ok() && other.Append(BatchSpec{3, 300}, LeaderEpoch(2)).ok());
-  logs.disk.FlipBit(logs.PathOf(0), 100, 0);
+  logs.disk.FlipBit(SegmentPath(0), 100, 0);
   ASSERT_TRUE(logs.bad.Open().ok());
   MaintenanceJob scrub = *logs.bad.log().TakeScrub(Offset(0), Offset(3), SIZE_MAX, 0);
   scrub.Run();
@@ -573,18 +503,18 @@ TEST_P(SalvageTest, ARepairOverwritesNoIntactBatch) {
   EXPECT_TRUE(logs.bad.Read(Offset(3)).ok());
 }
 
-TEST_P(SalvageTest, AFilledSegmentIsFoundByTime) {
-  TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
-  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(0)).ok());
+TEST(SalvageTest, AFilledSegmentIsFoundByTime) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  ASSERT_TRUE(logs.disk.Remove(SegmentPath(0)).ok());
   logs.ExpectToHeal();
   const auto found = logs.bad.log().PlanTimestampLookup(TimestampMs(1'000), Offset(90))();
   EXPECT_EQ(found.value().value().offset, Offset(0));
 }
 
-TEST_P(SalvageTest, NothingIsWrittenIntoAFileThatWasRemoved) {
-  TwoLogs logs(GetParam(), Stop::kClean);
+TEST(SalvageTest, NothingIsWrittenIntoAFileThatWasRemoved) {
+  TwoLogs logs(Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok() && logs.bad.Read(Offset(75)).ok());
-  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(75)).ok());
+  ASSERT_TRUE(logs.disk.Remove(SegmentPath(75)).ok());
   EXPECT_EQ(ReasonOf(logs.bad.Append(BatchSpec(), LeaderEpoch(4)).status()), Reason::kCorruptLog);
 }
 

@@ -13,9 +13,6 @@ constexpr size_t kAll = 1 << 30;
 
 class ScrubTest : public ::testing::Test {
  protected:
-  explicit ScrubTest(bool seals = true)
-      : good_(good_disk_, Small(seals)), bad_(bad_disk_, Small(seals)) {}
-
   void SetUp() override {
     ASSERT_TRUE(good_.Open().ok());
     ASSERT_TRUE(bad_.Open().ok());
@@ -26,7 +23,7 @@ class ScrubTest : public ::testing::Test {
     }
     ASSERT_TRUE(good_.Maintain(Offset(0)).ok());
     ASSERT_TRUE(bad_.Maintain(Offset(0)).ok());
-    finished_ = bad_.log().NextSealed(Offset(0), bad_.log().end());
+    finished_ = bad_.log().NextFinished(Offset(0), bad_.log().end());
     ASSERT_TRUE(finished_.has_value());
   }
 
@@ -48,13 +45,12 @@ class ScrubTest : public ::testing::Test {
     EXPECT_EQ(job->scrubbed(), nullptr);
     return bad_.log().FinishMaintenance(*std::move(job));
   }
-  void ExpectAnyBitMended(std::initializer_list<std::string_view> suffixes);
-  static LogConfig Small(bool seals = true) { return {.segment_bytes = 8 << 10, .seals = seals}; }
+  static LogConfig Small() { return {.segment_bytes = 8 << 10}; }
 
   sim::SimFileSystem good_disk_{1};
   sim::SimFileSystem bad_disk_{2};
-  LogHarness good_;
-  LogHarness bad_;
+  LogHarness good_{good_disk_, Small()};
+  LogHarness bad_{bad_disk_, Small()};
   std::optional<std::pair<Offset, Offset>> finished_;
 };
 
@@ -64,49 +60,29 @@ TEST_F(ScrubTest, EqualLogsHaveEqualDigestsByBatchesAndByBindings) {
   EXPECT_EQ(good.next, finished_->second);
   EXPECT_GT(good.bytes, 0u);
   EXPECT_EQ(Verify(bad_).digest, good.digest);
-  // Brokers of earlier releases compute it from their bind entries.
   ReadJob job = *good_.log().PlanRead(finished_->first, kAll, finished_->second);
   EXPECT_EQ(BindingOfRuns(TestPartition(), job.Run()->batches_runs), good.digest);
 }
 
-void ScrubTest::ExpectAnyBitMended(std::initializer_list<std::string_view> suffixes) {
+TEST_F(ScrubTest, AnyFlippedBitIsFoundAndMended) {
   const uint32_t digest = Verify(good_).digest;
-  for (std::string_view suffix : suffixes) {
-    const std::string path = "topic-3/" + SegmentFileName(finished_->first, suffix);
-    const std::string before = *ReadWholeFile(good_disk_, path, kAll);
-    for (uint64_t byte = 0; byte < before.size(); byte += suffix == kLogSuffix ? 37 : 1) {
-      // What an entry says of the sync isn't used any more.
-      if (suffix == kBindSuffix && byte % kBindEntryBytes >= 16) continue;
-      SCOPED_TRACE(path + " byte " + std::to_string(byte));
-      ASSERT_TRUE(bad_disk_.FlipBit(path, byte, static_cast<int>(byte % 8)));
-      const ScrubResult found = Verify(bad_);
-      ASSERT_EQ(found.damaged, suffix == kLogSuffix) << "an entry needs no other replica";
-      ASSERT_TRUE(!found.damaged || Mend(found).ok());
-      // A mended batch gets a seal of its own, which can differ from the first one.
-      ASSERT_TRUE(bad_.log().config().seals || *ReadWholeFile(bad_disk_, path, kAll) == before);
-      const ScrubResult after = Verify(bad_);
-      ASSERT_FALSE(after.damaged);
-      ASSERT_EQ(after.digest, digest);
-    }
-  }
   const std::string log = "topic-3/" + SegmentFileName(finished_->first, kLogSuffix);
+  const uint64_t size = good_disk_.Stat(log)->size;
+  for (uint64_t byte = 0; byte < size; byte += 37) {
+    SCOPED_TRACE(byte);
+    ASSERT_TRUE(bad_disk_.FlipBit(log, byte, static_cast<int>(byte % 8)));
+    const ScrubResult found = Verify(bad_);
+    ASSERT_TRUE(found.damaged && Mend(found).ok());
+    const ScrubResult after = Verify(bad_);
+    ASSERT_FALSE(after.damaged);
+    ASSERT_EQ(after.digest, digest);
+  }
   DropCaches();
   EXPECT_EQ(bad_.ReadBatches(Offset(0)).value(), good_.ReadBatches(Offset(0)).value());
   const std::string mended = *ReadWholeFile(bad_disk_, log, kAll);
   bad_disk_.Crash();
   bad_disk_.Restart();
   EXPECT_EQ(*ReadWholeFile(bad_disk_, log, kAll), mended);
-}
-
-TEST_F(ScrubTest, AnyFlippedBitIsFoundAndMended) { ExpectAnyBitMended({kLogSuffix}); }
-
-class PlainScrubTest : public ScrubTest {
- protected:
-  PlainScrubTest() : ScrubTest(/*seals=*/false) {}
-};
-
-TEST_F(PlainScrubTest, AnyFlippedBitIsFoundAndMended) {
-  ExpectAnyBitMended({kLogSuffix, kBindSuffix});
 }
 
 // Nobody could mend it: the others have deleted it, too.

@@ -6,11 +6,11 @@
 #include "gtest/gtest.h"
 #include "storage/aside.h"
 #include "storage/log/history_file.h"
+#include "storage/log/log_state.h"
 #include "storage/salt.h"
-#include "storage/segment/binding.h"
 #include "storage/segment/checkpoint_file.h"
 #include "tests/sim/sim_file_system.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 #include "tests/storage/transaction_harness.h"
 
 namespace catamaran::storage {
@@ -22,24 +22,18 @@ constexpr char kHistoryPath[] = "topic-3/history";
 struct StoredReplica {
   static constexpr BatchSpec kBatch{.value_bytes = 100};
 
-  explicit StoredReplica(LogForm its_form = LogForm::kSealed, uint32_t salt = kTestSalt)
-      : form(its_form), h(disk, ConfigOf(form, salt)) {
+  explicit StoredReplica(uint32_t salt = kTestSalt) : h(disk, ConfigOf(salt)) {
     EXPECT_TRUE(h.Open().ok());
   }
-  static LogConfig ConfigOf(LogForm form, uint32_t salt = kTestSalt) {
-    LogConfig config = InForm(form, {.segment_bytes = 900,
-                                     .index_interval_bytes = 1,
-                                     .opens_damaged = true,
-                                     .keeps_behind_breaks = true});
-    config.salt = salt;
-    return config;
+  static LogConfig ConfigOf(uint32_t salt = kTestSalt) {
+    return {
+        .segment_bytes = 900, .index_interval_bytes = 1, .keeps_behind_breaks = true, .salt = salt};
   }
   static uint64_t PositionOf(int batch) { return MakeBatch(kBatch).size() * batch; }
 
   // A batch for each digit, which is its leader epoch.
   void Write(std::string_view epochs, const BatchSpec& batch = kBatch) {
     for (const char digit : epochs) {
-      if (log().end() >= Offset(2)) MaybeUpgrade(form, h);
       ASSERT_TRUE(h.Append(batch, LeaderEpoch(digit - '0')).ok() && h.Sync().ok());
     }
   }
@@ -63,18 +57,17 @@ struct StoredReplica {
   LogFiles Copy(const std::string& path) { return {{path, ReadLogFiles(disk).at(path)}}; }
   PartitionLog& log() { return h.log(); }
 
-  const LogForm form;
   sim::SimFileSystem disk{1};
   LogHarness h;
 };
 
 // The files of a deleted topic with the same name, on the same broker. It has 12 batches, which are
 // a little smaller, and its log starts at 4.
-LogFiles FilesOfFormerTopic(LogForm form) {
+LogFiles FilesOfFormerTopic() {
   sim::SimFileSystem disk(1);
   const TimestampMs now(1'000'000);
   const LogIdentity former{"topic-3", {TopicId{Uuid::FromRandom(1, 2)}, PartitionIndex(3)}};
-  const auto log = PartitionLog::Open(disk, former, StoredReplica::ConfigOf(form), now).value();
+  const auto log = PartitionLog::Open(disk, former, StoredReplica::ConfigOf(), now).value();
   const std::vector<StageRequest> batches(12, {MakeBatch({.value_bytes = 90, .fill = 'f'})});
   WriteJob write = log->Stage(batches, LeaderEpoch(1), now).job.value();
   write.Run();
@@ -89,24 +82,17 @@ LogFiles FilesOfFormerTopic(LogForm form) {
   return ReadLogFiles(disk);
 }
 
-// ---- logs of any form ----
-
-class AnyLogTest : public testing::TestWithParam<LogForm> {
- protected:
-  StoredReplica it_{GetParam()};
-};
-INSTANTIATE_TEST_SUITE_P(Forms, AnyLogTest, testing::ValuesIn(kLogForms),
-                         testing::PrintToStringParamName());
+// ---- damage, and other logs' files ----
 
 // Only the torn first segment shows that the later ones were never synced.
-TEST_P(AnyLogTest, ACrashWhileRecoveryCutsEverySegmentLeavesNoDamage) {
-  LogConfig config = StoredReplica::ConfigOf(GetParam());
+TEST(SealedLogTest, ACrashWhileRecoveryCutsEverySegmentLeavesNoDamage) {
+  StoredReplica it;
+  LogConfig config = StoredReplica::ConfigOf();
   config.keeps_behind_breaks = false;
-  for (int i = 0; i < 18; ++i) ASSERT_TRUE(it_.h.Append(StoredReplica::kBatch).ok());
-  it_.h.Drop();
-  LogFiles torn = ReadLogFiles(it_.disk);
+  for (int i = 0; i < 18; ++i) ASSERT_TRUE(it.h.Append(StoredReplica::kBatch).ok());
+  it.h.Drop();
+  LogFiles torn = ReadLogFiles(it.disk);
   torn.at(SegmentPath(0)).clear();
-  torn.erase(SegmentPath(10, kBindSuffix));
   bool has_crashed = true;
   for (uint64_t operation = 1; has_crashed; ++operation) {
     for (uint64_t seed = 0; seed < 8; ++seed) {
@@ -126,105 +112,79 @@ TEST_P(AnyLogTest, ACrashWhileRecoveryCutsEverySegmentLeavesNoDamage) {
 }
 
 // With that epoch, the log would win an election, and the other replicas would truncate theirs.
-TEST_P(AnyLogTest, ARaisedEpochInTheLastBatchButOneDeletesNothing) {
-  it_.Write("111");
-  it_.h.Drop();
-  it_.disk.Remove(SegmentPath(0, kBindSuffix)).IgnoreError();  // it wasn't synced
-  ASSERT_TRUE(it_.disk.FlipBit(SegmentPath(0), it_.PositionOf(1) + 15, 2));
-  const std::string damaged = ReadLogFiles(it_.disk).at(SegmentPath(0));
-  it_.Restart();
-  EXPECT_EQ(it_.log().last_epoch(), LeaderEpoch(1));
-  const bool is_plain = GetParam() == LogForm::kPlain;
-  EXPECT_EQ(it_.Readable(), is_plain ? "1" : "1.1");
-  ASSERT_EQ(it_.log().stats().has_set_aside, is_plain);
-  if (!is_plain) return;
-  EXPECT_TRUE(it_.log().is_cut());
-  const std::string place = "aside/" + it_.disk.List("aside")->at(0).name + "/";
-  EXPECT_EQ(ReadWholeFile(it_.disk, place + SegmentPath(0), 1 << 20).value(), damaged);
-  EXPECT_TRUE(it_.disk.Stat(place + "topic-3/rival").ok());
+TEST(SealedLogTest, ARaisedEpochInTheLastBatchButOneDeletesNothing) {
+  StoredReplica it;
+  it.Write("111");
+  it.h.Drop();
+  ASSERT_TRUE(it.disk.FlipBit(SegmentPath(0), it.PositionOf(1) + 15, 2));
+  it.Restart();
+  EXPECT_EQ(it.log().last_epoch(), LeaderEpoch(1));
+  EXPECT_EQ(it.Readable(), "1.1");
+  EXPECT_FALSE(it.log().stats().has_set_aside);
 }
 
-TEST_P(AnyLogTest, ABadSectorFarIntoASegmentCostsOnlyItsBatch) {
-  it_.log().SetConfig(InForm(GetParam()));
-  it_.Write("11111111", {.value_bytes = 100'000});
-  const std::vector<Buffer> copy = it_.h.Read(Offset(6), 1)->batches_runs;
-  ASSERT_TRUE(it_.disk.BreakSector(SegmentPath(0), 650'000));
-  EXPECT_EQ(it_.Readable(), "111111.1");
-  EXPECT_EQ(it_.h.Read(Offset(0)).value().next_offset, Offset(6));
-  MaintenanceJob scrub = it_.log().TakeScrub(Offset(0), Offset(8), SIZE_MAX, 0).value();
+TEST(SealedLogTest, ABadSectorFarIntoASegmentCostsOnlyItsBatch) {
+  StoredReplica it;
+  it.log().SetConfig(Salted());
+  it.Write("11111111", {.value_bytes = 100'000});
+  const std::vector<Buffer> copy = it.h.Read(Offset(6), 1)->batches_runs;
+  ASSERT_TRUE(it.disk.BreakSector(SegmentPath(0), 650'000));
+  EXPECT_EQ(it.Readable(), "111111.1");
+  EXPECT_EQ(it.h.Read(Offset(0)).value().next_offset, Offset(6));
+  MaintenanceJob scrub = it.log().TakeScrub(Offset(0), Offset(8), SIZE_MAX, 0).value();
   scrub.Run();
   const ScrubResult found = *scrub.scrubbed();
-  ASSERT_TRUE(it_.log().FinishMaintenance(std::move(scrub)).ok() && found.damaged);
-  ASSERT_EQ(RunJob(it_.h, it_.log().RepairFrom(found, copy).value()), absl::OkStatus());
-  EXPECT_EQ(it_.Readable(), "11111111");
+  ASSERT_TRUE(it.log().FinishMaintenance(std::move(scrub)).ok() && found.damaged);
+  ASSERT_EQ(RunJob(it.h, it.log().RepairFrom(found, copy).value()), absl::OkStatus());
+  EXPECT_EQ(it.Readable(), "11111111");
 }
 
-TEST_P(AnyLogTest, ZeroedBindEntriesHideNoBatch) {
-  it_.Write("1112222");
-  ASSERT_TRUE(it_.h.Close().ok());
-  for (const auto& [path, bytes] : ReadLogFiles(it_.disk)) {
-    if (path.ends_with(kBindSuffix)) it_.disk.Damage(path, 0, std::string(bytes.size(), '\0'));
-  }
-  it_.Restart();
-  EXPECT_EQ(it_.Readable(), "1112222");
-}
-
-TEST_P(AnyLogTest, TheNextMarkerDoesNotDecideForALostOne) {
-  it_.Write("11111");
+TEST(SealedLogTest, TheNextMarkerDoesNotDecideForALostOne) {
+  StoredReplica it;
+  it.Write("11111");
   const ProducerPair producer = PairOf(1);
   absl::Status status;
-  it_.h.Stage(
+  it.h.Stage(
       {DataOf(producer, 0, 1), AbortOf(producer, 1), DataOf(producer, 1, 2), CommitOf(producer, 2)},
       &status);
-  ASSERT_TRUE(it_.disk.FlipBit(SegmentPath(5), DataOf(producer, 0, 1).bytes.size() + 70, 0));
-  it_.Restart();
-  it_.log().AcceptHoles();
-  // A plain log's checkpoint has no field for it.
-  for (int life = 0; life < (GetParam() == LogForm::kPlain ? 1 : 2); ++life) {
-    EXPECT_EQ(it_.Readable(), "111111.11");
+  ASSERT_TRUE(it.disk.FlipBit(SegmentPath(5), DataOf(producer, 0, 1).bytes.size() + 70, 0));
+  it.Restart();
+  it.log().AcceptHoles();
+  for (int life = 0; life < 2; ++life) {
+    EXPECT_EQ(it.Readable(), "111111.11");
     const auto aborted =
-        it_.log().PlanRead(Offset(5), 1 << 20, Offset(9), /*lists_aborted=*/true)->Run();
+        it.log().PlanRead(Offset(5), 1 << 20, Offset(9), /*lists_aborted=*/true)->Run();
     EXPECT_EQ(ReasonOf(aborted.status()), Reason::kCorruptLog);
-    EXPECT_EQ(it_.log().PlanDamageSurvey(Offset(5))(), (DamagedRange{Offset(5), Offset(7)}));
-    EXPECT_EQ(ReadCommitted(it_.log(), Offset(7), Offset(9)), std::vector<int64_t>{7});
-    ASSERT_TRUE(it_.h.Close().ok() && it_.h.Open().ok());
+    EXPECT_EQ(it.log().PlanDamageSurvey(Offset(5))(), (DamagedRange{Offset(5), Offset(7)}));
+    EXPECT_EQ(ReadCommitted(it.log(), Offset(7), Offset(9)), std::vector<int64_t>{7});
+    ASSERT_TRUE(it.h.Close().ok() && it.h.Open().ok());
   }
 }
 
-TEST_P(AnyLogTest, NoFileOfAFormerTopicCounts) {
-  const bool is_plain = GetParam() == LogForm::kPlain;
-  for (const LogForm former : {LogForm::kPlain, LogForm::kSealed}) {
-    for (const auto& [path, bytes] : FilesOfFormerTopic(former)) {
-      // A plain log can't tell whose its other files are.
-      if (is_plain && !path.ends_with(kLogSuffix) && !path.ends_with("topic-id")) continue;
-      // Nor has it an entry that could refute a segment just behind its end.
-      if (is_plain && path == SegmentPath(10)) continue;
-      for (const bool is_clean : {false, true}) {
-        SCOPED_TRACE(testing::Message() << former << " " << path << ", clean " << is_clean);
-        StoredReplica it(GetParam());
-        it.Write("1111111111");
-        ASSERT_TRUE(!is_clean || (it.h.Maintain().ok() && it.h.Close().ok()));
-        WriteLogFiles(it.disk, {{path, bytes}});
-        it.Restart();
-        EXPECT_EQ(it.log().log_start(), Offset(0));
-        // The bind entries of other batches make its plain ones damaged.
-        const bool is_refuted =
-            GetParam() == LogForm::kUpgraded && path == SegmentPath(0, kBindSuffix);
-        EXPECT_EQ(it.Readable(), is_refuted               ? "..11111111"
-                                 : path == SegmentPath(0) ? ".....11111"
-                                 : path == SegmentPath(5) ? "11111"
-                                                          : "1111111111");
-        EXPECT_TRUE(it.log().end() == Offset(10) || it.log().is_cut());
-      }
+TEST(SealedLogTest, NoFileOfAFormerTopicCounts) {
+  for (const auto& [path, bytes] : FilesOfFormerTopic()) {
+    for (const bool is_clean : {false, true}) {
+      SCOPED_TRACE(testing::Message() << path << ", clean " << is_clean);
+      StoredReplica it;
+      it.Write("1111111111");
+      ASSERT_TRUE(!is_clean || (it.h.Maintain().ok() && it.h.Close().ok()));
+      WriteLogFiles(it.disk, {{path, bytes}});
+      it.Restart();
+      EXPECT_EQ(it.log().log_start(), Offset(0));
+      EXPECT_EQ(it.Readable(), path == SegmentPath(0)   ? ".....11111"
+                               : path == SegmentPath(5) ? "11111"
+                                                        : "1111111111");
+      EXPECT_TRUE(it.log().end() == Offset(10) || it.log().is_cut());
     }
   }
 }
 
-TEST_P(AnyLogTest, AWholeDirectoryOfAFormerTopicIsRefused) {
-  const LogFiles former = FilesOfFormerTopic(GetParam());
-  WriteLogFiles(it_.disk, former);
-  EXPECT_EQ(ReasonOf(it_.h.Open()), Reason::kTopicIdMismatch);
-  EXPECT_TRUE(ReadLogFiles(it_.disk) == former);
+TEST(SealedLogTest, AWholeDirectoryOfAFormerTopicIsRefused) {
+  StoredReplica it;
+  const LogFiles former = FilesOfFormerTopic();
+  WriteLogFiles(it.disk, former);
+  EXPECT_EQ(ReasonOf(it.h.Open()), Reason::kTopicIdMismatch);
+  EXPECT_TRUE(ReadLogFiles(it.disk) == former);
 }
 
 // ---- seals ----
@@ -264,7 +224,7 @@ TEST(SealedLogTest, ARecordsValueDoesNotPassForABatch) {
 TEST(SealedLogTest, ADirectoryMovesToABrokerWithAnotherSalt) {
   for (const std::string lost : {"", kHistoryPath, "topic-3/checkpoint"}) {
     SCOPED_TRACE(lost);
-    StoredReplica from, to(LogForm::kSealed, kTestSalt + 1);
+    StoredReplica from, to(kTestSalt + 1);
     from.Write("111222");
     ASSERT_TRUE(from.h.Maintain().ok());
     from.Write("23");
@@ -284,7 +244,7 @@ TEST(SealedLogTest, ADirectoryMovesToABrokerWithAnotherSalt) {
 
 TEST(SealedLogTest, BatchesWhoseSaltIsLostAreSetAside) {
   for (const std::string_view epochs : {"1", "111"}) {
-    StoredReplica from, to(LogForm::kSealed, kTestSalt + 1);
+    StoredReplica from, to(kTestSalt + 1);
     from.Write(epochs);
     ASSERT_TRUE(from.disk.Remove(kHistoryPath).ok());
     WriteLogFiles(to.disk, ReadLogFiles(from.disk));
@@ -313,7 +273,7 @@ TEST(SealedLogTest, TheHistoryNamesTheEpochsOfAHole) {
 }
 
 TEST(SealedLogTest, AHistoryThatIsLostOlderOrAnotherReplicasCostsNothing) {
-  StoredReplica older, other(LogForm::kSealed, kTestSalt + 1);
+  StoredReplica older, other(kTestSalt + 1);
   older.Write("1122");
   other.Write("1113334");
   for (const LogFiles& instead : {LogFiles(), older.Copy(kHistoryPath), other.Copy(kHistoryPath)}) {
@@ -394,7 +354,7 @@ TEST(SealedLogTest, TheRemainsOfItsSmallFilesProveWhoseLogItIs) {
       WriteLogFiles(it.disk, {{path, remains}});
       it.disk.Damage(SegmentPath(0), 0, std::string(kSealedHeadBytes, '\0'));
       const LogIdentity other{"topic-3", TestPartition(4)};
-      EXPECT_FALSE(PartitionLog::Open(it.disk, other, it.ConfigOf(it.form), it.h.now).ok());
+      EXPECT_FALSE(PartitionLog::Open(it.disk, other, it.ConfigOf(), it.h.now).ok());
       EXPECT_EQ(it.h.Open().ok(), size == kIdEnd) << path << " with " << size << " bytes";
     }
   }
@@ -409,86 +369,103 @@ TEST(SealedLogTest, TheHistoryDoesNotKeepTheEpochsOfDeletedRecords) {
   EXPECT_LT(it.disk.Stat(kHistoryPath)->size, 100u);
 }
 
-// ---- before the feature level ----
+// ---- logs from before seals ----
 
-TEST(PlainLogTest, ItHasNothingThatAnEarlierReleaseCannotRead) {
-  StoredReplica it(LogForm::kPlain), unsalted(LogForm::kPlain, 0);
-  for (StoredReplica* each : {&it, &unsalted}) {
-    for (const std::string_view epochs : {"111222", "333344", "455555"}) {
-      each->Write(epochs);
-      ASSERT_TRUE(each->h.Truncate(each->log().end() - 1).ok() && each->h.Maintain().ok());
-      each->Restart();
-    }
-    ASSERT_TRUE(each->h.DeleteRecords(Offset(1)).ok() && each->h.Close().ok());
-  }
-  EXPECT_EQ(it.disk.List("")->size(), 1u);
-  EXPECT_TRUE(ReadLogFiles(it.disk) == ReadLogFiles(unsalted.disk));
-  it.Restart();
-  std::string stored, sent;
-  std::vector<std::string> small_files;
-  for (const auto& [path, bytes] : ReadLogFiles(it.disk)) {
-    if (!path.starts_with("topic-3/0")) small_files.push_back(path.substr(path.find('/') + 1));
-    if (path.ends_with(kLogSuffix)) {
-      stored += bytes;
-    } else if (!path.ends_with(kBindSuffix)) {
-      EXPECT_TRUE(DecodeFrame(FileKind{LoadBigEndian<uint16_t>(&bytes[4])}, bytes).ok()) << path;
-    }
-  }
-  EXPECT_EQ(small_files,
-            (std::vector<std::string>{"checkpoint", "checkpoint.clean", "log-start", "topic-id"}));
-  const std::vector<std::string> batches = it.h.ReadBatches(Offset(1)).value();
-  for (const std::string& batch : batches) sent += batch;
-  EXPECT_TRUE(stored.substr(it.PositionOf(1)) == sent);
-}
-
-TEST(PlainLogTest, ATornFirstBindEntryDoesNotMakeItsSegmentAnotherLogs) {
-  for (size_t written = 0; written < kBindEntryBytes; ++written) {
-    StoredReplica it(LogForm::kPlain);
-    it.Write("111111");
-    ASSERT_TRUE(it.disk.Damage(SegmentPath(5, kBindSuffix), written,
-                               std::string(kBindEntryBytes - written, '\0')));
-    it.Restart();
-    EXPECT_EQ(it.Readable(), "111111") << written;
-  }
-}
-
-TEST(PlainLogTest, ItSealsOnlyFromItsNextWriteOnAndRewritesNothing) {
-  StoredReplica it(LogForm::kUpgraded);
-  it.Write("11");
-  const LogFiles plain = ReadLogFiles(it.disk);
-  MaybeUpgrade(it.form, it.h);
+// Puts Kafka's bytes in place of the first batches, and adds small files that have no seal.
+void RemoveSeals(StoredReplica& it, int batches) {
   ASSERT_TRUE(it.h.Maintain().ok());
-  EXPECT_TRUE(ReadLogFiles(it.disk) == plain);
-  it.Write("1111");
-  const LogFiles upgraded = ReadLogFiles(it.disk);
-  for (const auto& [path, bytes] : plain) EXPECT_TRUE(upgraded.at(path).starts_with(bytes)) << path;
-  EXPECT_TRUE(IsSealedMagic(upgraded.at(SegmentPath(0))[it.PositionOf(2) + kMagicPosition]));
-  EXPECT_FALSE(upgraded.contains(SegmentPath(5, kBindSuffix)));
-  EXPECT_EQ(ReadSalt(it.disk).value(), kTestSalt);
+  LogFiles files = ReadLogFiles(it.disk);
+  const std::vector<std::string> sent = it.h.ReadBatches(Offset(0)).value();
+  for (int i = 0; i < batches; ++i) {
+    const std::string& batch = sent[static_cast<size_t>(i)];
+    files.at(SegmentPath(i - i % 5)).replace(it.PositionOf(i % 5), batch.size(), batch);
+  }
+  std::string& checkpoint = files.at("topic-3/checkpoint");
+  checkpoint = UnsealFrame({TestPartition()}, checkpoint);
+  files["topic-3/log-start"] = EncodeLogStart(Offset(1));
+  it.h.Drop();
+  WriteLogFiles(it.disk, files);
 }
 
-// A plain log that seals from a write on which stores nothing, since it's a retry.
-struct SealedByARetry : StoredReplica {
-  SealedByARetry() : StoredReplica(LogForm::kPlain) {
+void RewriteHistory(StoredReplica& it, Offset sealed_from, Offset plain_start) {
+  HistoryEnd end;
+  LogHistory history = DecodeHistory(ReadLogFiles(it.disk).at(kHistoryPath), &end).value();
+  history.key.sealed_from = sealed_from;
+  history.plain_start = plain_start;
+  WriteLogFiles(it.disk, {{kHistoryPath, EncodeHistory(history, &end)}});
+}
+
+// It has begun to seal at offset 2, or it has never sealed, and so has no history.
+TEST(SealedLogTest, AnUnconvertedLogDoesNotOpenAndIsNotChanged) {
+  for (const bool has_history : {true, false}) {
+    for (const bool is_aside : {false, true}) {
+      SCOPED_TRACE(testing::Message() << "history " << has_history << ", aside " << is_aside);
+      StoredReplica it;
+      it.Write("1111122");
+      ASSERT_NO_FATAL_FAILURE(RemoveSeals(it, has_history ? 2 : 7));
+      RewriteHistory(it, Offset(2), Offset(1));
+      ASSERT_TRUE(has_history || it.disk.Remove(kHistoryPath).ok());
+      const LogFiles before = ReadLogFiles(it.disk);
+      const uint64_t operations = it.disk.operation_count();
+      LogConfig config = it.ConfigOf();
+      config.is_aside = is_aside;
+      // A read error that passes must not make the first batch look damaged.
+      if (!has_history) it.disk.FailNext(sim::SimDiskOperation::kRead, 2, SegmentPath(0));
+      const absl::Status opened = LogHarness(it.disk, config).Open();
+      EXPECT_EQ(ReasonOf(opened), Reason::kCorruptLog);
+      EXPECT_NE(std::string(opened.message()).find("an earlier version's format"),
+                std::string::npos)
+          << opened;
+      EXPECT_EQ(it.disk.operation_count(), operations);
+      EXPECT_TRUE(ReadLogFiles(it.disk) == before);
+    }
+  }
+}
+
+// A log that has had seals from its first batch on needs no conversion.
+TEST(SealedLogTest, AConvertedLogOpensAndKeepsWhereItsOwnSealsBegin) {
+  for (const auto& [sealed_from, plain_start] : {std::pair(5, -1), std::pair(0, 0)}) {
+    StoredReplica it;
+    it.Write("1111122");
+    RewriteHistory(it, Offset(sealed_from), Offset(plain_start));
+    for (const std::string_view epochs : {"1111122", "11111223"}) {
+      it.Restart();
+      EXPECT_EQ(it.Readable(), epochs);
+      EXPECT_EQ(it.log().as_fed_from(), Offset(sealed_from));
+      it.Write("3");
+    }
+  }
+}
+
+TEST(SealedLogTest, InAConvertedLogWhatHasNoSealIsDamage) {
+  StoredReplica it;
+  it.Write("1111122");
+  ASSERT_NO_FATAL_FAILURE(RemoveSeals(it, 2));
+  RewriteHistory(it, Offset(2), Offset(-1));
+  it.Restart();
+  EXPECT_EQ(it.log().log_start(), Offset(0));
+  EXPECT_EQ(it.log().recovery_point(), Offset(0));
+  EXPECT_EQ(it.Readable(), "..11122");
+}
+
+// ---- the salt ----
+
+// Neither a history nor the data directory has this compacted log's salt.
+struct WithoutStoredSalt : StoredReplica {
+  WithoutStoredSalt() {
+    Write("111111111111");
+    EXPECT_TRUE(h.Maintain().ok() && disk.Remove(kHistoryPath).ok() && disk.Remove(kSaltFile).ok());
+    Restart();
     LogConfig config = log().config();
     config.compact = true;
     config.min_cleanable_dirty_ratio = 0;
     log().SetConfig(config);
-    BatchSpec batch = kBatch;
-    batch.producer = ProducerId(7);
-    for (int i = 0; i < 12; ++i) {
-      batch.sequence = Sequence(i);
-      Write("1", batch);
-    }
-    EXPECT_TRUE(h.Maintain().ok());
-    log().SetConfig(InForm(LogForm::kSealed, config));
-    Write("1", batch);
-    EXPECT_EQ(log().end(), Offset(12));
   }
 };
 
-TEST(PlainLogTest, NoCheckpointHasASaltThatTheDirectoryLacks) {
-  SealedByARetry it;
+TEST(SealedLogTest, NoCheckpointHasASaltThatTheDirectoryLacks) {
+  StoredReplica it;
+  ASSERT_EQ(RunJob(it.h, it.log().ResetTo(Offset(5), it.h.now).value()), absl::OkStatus());
   ASSERT_TRUE(it.h.Close().ok());
   EXPECT_EQ(ReadSalt(it.disk).value_or(0), kTestSalt);
 }
@@ -507,8 +484,8 @@ TEST(SealedLogTest, ALookAtACopyThatIsSetAsideLeavesTheDirectorysSalt) {
   EXPECT_EQ(ReadSalt(it.disk).value(), kTestSalt);
 }
 
-TEST(PlainLogTest, ALogThatCannotStoreTheSaltDoesNotCompactAndStaysUsable) {
-  SealedByARetry it;
+TEST(SealedLogTest, ALogThatCannotStoreTheSaltDoesNotCompactAndStaysUsable) {
+  WithoutStoredSalt it;
   const LogFiles before = ReadLogFiles(it.disk);
   it.disk.SetCapacity(0);
   EXPECT_EQ(ReasonOf(it.h.Compact()), Reason::kStorageFull);
@@ -516,16 +493,16 @@ TEST(PlainLogTest, ALogThatCannotStoreTheSaltDoesNotCompactAndStaysUsable) {
   EXPECT_TRUE(it.log().health().ok());
 }
 
-TEST(PlainLogTest, ACompactionBeforeTheFirstSealedWriteSurvivesACrashAtAnyPoint) {
+TEST(SealedLogTest, ACompactionBeforeTheSaltIsStoredSurvivesACrashAtAnyPoint) {
   for (uint64_t operations = 1;; ++operations) {
-    SealedByARetry it;
+    WithoutStoredSalt it;
     it.disk.SetCrashAfter(operations);
     it.h.Compact().IgnoreError();
     const bool has_crashed = it.disk.crashed();
     it.h.Drop();
     it.disk.Restart(sim::SimCrash::kProcessOnly);
     // As a start does.
-    LogHarness next(it.disk, it.ConfigOf(LogForm::kSealed, ReadSalt(it.disk).value_or(1)));
+    LogHarness next(it.disk, it.ConfigOf(ReadSalt(it.disk).value_or(1)));
     ASSERT_TRUE(next.Open().ok()) << operations;
     EXPECT_TRUE(next.log().holes().empty()) << operations;
     EXPECT_EQ(next.log().end(), Offset(12)) << operations;

@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "storage/log/open_job.h"
 #include "tests/sim/sim_file_system.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 #include "tests/storage/log_harness.h"
 
 namespace catamaran::storage {
@@ -19,8 +19,7 @@ class SharingLogs {
   SharingLogs(Shared what, uint64_t seed, int count)
       : disk(seed), what_(what), files_(LatchSyncFailures(&disk)) {
     for (int i = 0; i < count; ++i) {
-      Log& log =
-          logs_.emplace_back(*files_, absl::StrCat("topic", i, "-3"), FormOfSeed(seed + i / 3));
+      Log& log = logs_.emplace_back(*files_, absl::StrCat("topic", i, "-3"));
       EXPECT_TRUE(log.harness.Open().ok());
       what == Shared::kFirstWrites ? PrepareFirstWrite(log, i) : Fill(log, i);
     }
@@ -63,9 +62,7 @@ class SharingLogs {
  private:
   static constexpr BatchSpec kBatch{.value_bytes = 800};
   struct Log {
-    Log(FileSystem& fs, const std::string& name, LogForm its_form)
-        : form(its_form), directory(name), harness(fs, InForm(form), name) {}
-    LogForm form;
+    Log(FileSystem& fs, const std::string& name) : directory(name), harness(fs, Salted(), name) {}
     std::string directory;
     LogHarness harness;
     size_t durable = 0;  // batches
@@ -78,7 +75,6 @@ class SharingLogs {
     EXPECT_TRUE(harness.Append(kBatch).ok() && harness.Sync().ok());
     log.durable = 1;
     EXPECT_TRUE(i % 3 != 0 || (harness.Close().ok() && harness.Open().ok()));
-    MaybeUpgrade(log.form, harness);
     EXPECT_TRUE(harness.Append(kBatch, LeaderEpoch(1 + i % 2)).ok());
     // This one was only opened since its clean stop.
     EXPECT_TRUE(i != 1 || (harness.Close().ok() && harness.Open().ok()));
@@ -124,7 +120,6 @@ class SharingLogs {
   void Write() {
     std::list<WriteJob> jobs;
     for (Log& log : logs_) {
-      MaybeUpgrade(log.form, log.harness);
       std::vector<StageRequest> requests;
       requests.push_back({MakeBatch(kBatch), {}});
       jobs.push_back(
@@ -141,8 +136,7 @@ class SharingLogs {
   void Recover() {
     std::list<OpenJob> jobs;
     for (const Log& log : logs_) {
-      jobs.push_back(
-          {files_.get(), {log.directory, TestPartition()}, InForm(log.form), log.harness.now});
+      jobs.push_back({files_.get(), {log.directory, TestPartition()}, Salted(), log.harness.now});
     }
     RunSharing(jobs);
     for (Log& log : logs_) {
@@ -153,7 +147,7 @@ class SharingLogs {
   }
 
   void CheckWhole(const Log& log) {
-    LogHarness again(disk, InForm(log.form), log.directory);
+    LogHarness again(disk, Salted(), log.directory);
     const absl::Status opened = again.Open();
     ASSERT_TRUE(opened.ok()) << "VIOLATION: " << opened;
     ASSERT_FALSE(HasAside(disk)) << "a crash needs no operator";

@@ -9,7 +9,7 @@ namespace catamaran::storage {
 
 // Ten synced batches of two records.
 struct TenBatches {
-  explicit TenBatches(bool seals) : h(disk, {.opens_damaged = true, .seals = seals}) {
+  TenBatches() {
     EXPECT_TRUE(h.Open().ok());
     for (int i = 0; i < 10; ++i) EXPECT_TRUE(h.Append({.records = 2}).ok() && h.Sync().ok());
   }
@@ -20,7 +20,7 @@ struct TenBatches {
   }
 
   sim::SimFileSystem disk{1};
-  LogHarness h;
+  LogHarness h{disk};
 };
 
 }  // namespace catamaran::storage

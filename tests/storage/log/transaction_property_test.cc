@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "gtest/gtest.h"
 #include "tests/sim/sim_file_system.h"
-#include "tests/storage/log_forms.h"
+#include "tests/storage/log_files.h"
 #include "tests/storage/log_harness.h"
 #include "tests/storage/transaction_harness.h"
 
@@ -87,14 +87,12 @@ class History {
 
 class TransactionStory {
  public:
-  explicit TransactionStory(uint64_t seed)
-      : form_(FormOfSeed(seed)), random_(seed), disk_(seed + 1) {}
+  explicit TransactionStory(uint64_t seed) : random_(seed), disk_(seed + 1) {}
 
   void Run() {
     ASSERT_TRUE(h_.Open().ok() && twin_.Open().ok());
     for (int step = 0; step < 120 && !testing::Test::HasFailure(); ++step) {
       SCOPED_TRACE(testing::Message() << "step " << step);
-      if (random_.OneIn(25)) MaybeUpgrade(form_, h_);
       Step();
       ASSERT_FALSE(HasAside(disk_)) << "a crash needs no operator";
       if (!testing::Test::HasFailure()) Check();
@@ -106,7 +104,7 @@ class TransactionStory {
   static constexpr int64_t kProducers = 4;
 
   LogConfig RandomConfig() {
-    LogConfig config = InForm(form_);
+    LogConfig config = Salted();
     config.segment_bytes = random_.Between(200, 2'000);
     config.index_interval_bytes = random_.Between(1, 500);
     config.retention_bytes = random_.OneIn(3) ? random_.Between(0, 4'000) : -1;
@@ -263,7 +261,6 @@ class TransactionStory {
     ASSERT_EQ(read, expected) << "T3";
   }
 
-  const LogForm form_;
   Random random_;
   const LogConfig config_ = RandomConfig();
   sim::SimFileSystem disk_;

@@ -1,8 +1,7 @@
-// The forms in which a log can be on the disk, for tests that hold for each of them.
+// For tests that look at the files of a log, or change them.
 #pragma once
 
 #include <map>
-#include <ostream>
 #include <string>
 
 #include "gtest/gtest.h"
@@ -11,31 +10,11 @@
 
 namespace catamaran::storage {
 
-enum class LogForm : uint8_t {
-  kPlain,
-  kSealed,
-  kUpgraded,  // plain until the test calls MaybeUpgrade()
-};
-inline constexpr LogForm kLogForms[] = {LogForm::kPlain, LogForm::kSealed, LogForm::kUpgraded};
 inline constexpr uint32_t kTestSalt = 0x5a17c0de;
 
-inline std::ostream& operator<<(std::ostream& out, LogForm form) {
-  constexpr const char* kNames[] = {"Plain", "Sealed", "Upgraded"};
-  return out << kNames[static_cast<int>(form)];
-}
-inline LogForm FormOfSeed(uint64_t seed) { return kLogForms[seed % std::size(kLogForms)]; }
-
-// At the feature level of seals, and at the one before it, damaged logs open.
-inline LogConfig InForm(LogForm form, LogConfig config = {}) {
-  config.opens_damaged |= form != LogForm::kPlain;
-  config.seals = form == LogForm::kSealed;
+inline LogConfig Salted(LogConfig config = {}) {
   config.salt = kTestSalt;
   return config;
-}
-
-// The log seals from its next write on, if it's still open then.
-inline void MaybeUpgrade(LogForm form, LogHarness& h) {
-  if (form == LogForm::kUpgraded) h.log().SetConfig(InForm(LogForm::kSealed, h.log().config()));
 }
 
 inline bool HasAside(FileSystem& fs) { return fs.List("aside").ok(); }
