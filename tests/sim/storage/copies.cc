@@ -48,20 +48,17 @@ void Copies::NoteLog(const Blow& blow, Replica& replica) const {
   const bool is_directory = path == blow.target.directory;
   replica.is_all_spoiled |= is_directory || MightKeepLogFromOpening(blow);
   replica.is_start_spoiled |= replica.is_all_spoiled || path.ends_with(storage::kLogStartFile);
-  // A wrong bind entry is damage of its batch.
-  const bool is_bind = path.ends_with(storage::kBindSuffix);
-  const auto before =
-      blow.target.files.find(path.substr(0, path.rfind('.')).append(storage::kLogSuffix));
-  if ((!is_bind && !IsSegment(path)) || before == blow.target.files.end()) return;
+  const auto before = blow.target.files.find(path);
+  if (!IsSegment(path) || before == blow.target.files.end()) return;
   const auto after = blow.after.find(path);
   for (const auto& [batch, from, to] : FindSpans(before->second, history())) {
-    const bool stays = !is_bind && after != blow.after.end() && after->second.size() >= to &&
+    const bool stays = after != blow.after.end() && after->second.size() >= to &&
                        after->second.compare(from, to - from, before->second, from, to - from) == 0;
-    if (stays && !MightDisputeNeighbor(blow, {batch, from, to})) continue;
+    if (stays) continue;
     replica.spoiled.insert(batch);
-    if (!is_bind && ErasesPlainBatch(blow, {batch, from, to})) replica.erased.insert(batch);
+    if (ErasesBatch(blow, {batch, from, to})) replica.erased.insert(batch);
   }
-  if (!is_bind && after != blow.after.end()) return;
+  if (after != blow.after.end()) return;
   // The journal has more batches for this segment, and its replay creates no file.
   for (const auto& [name, bytes] : blow.target.files) {
     if (!IsJournal(name) || bytes.find(before->first) == std::string::npos) continue;

@@ -25,15 +25,15 @@ class Copies {
   bool HasWholeCandidate() const;
   // The manual's exception: one of these brokers has a loss without a sign, and none has a copy.
   bool MightResumeWithoutSign(Brokers running) const;
-  // A plain log has erased the end of an epoch, and no other log has both that and a later batch.
-  // Then nothing shows that their batches belong together.
+  // A log without its history has erased the end of an epoch, and no other log has both that and a
+  // later batch. Then nothing shows that their batches belong together.
   bool MightNotJoinEpochs() const;
 
  private:
   struct Replica {
     std::vector<Harm> harms;
     std::set<const Batch*> spoiled;  // only for look-ups
-    std::set<const Batch*> erased;   // of a plain log: not even remains or a bind entry are left
+    std::set<const Batch*> erased;   // neither remains nor a history show which one it was
     bool is_all_spoiled = false;
     bool is_start_spoiled = false;
     bool might_lack_sign = false;

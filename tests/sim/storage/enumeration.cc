@@ -21,8 +21,7 @@ enum class Shape : uint8_t {
   kCompacted
 };
 constexpr uint32_t kShapes = 8;
-enum class Format : uint8_t { kPlain, kSealed, kUpgraded };
-constexpr uint32_t kFormats = 3;
+constexpr uint32_t kBackupAges = 2;
 
 struct Ending {
   std::optional<StopKind> stop;  // none: the brokers keep running
@@ -35,23 +34,19 @@ constexpr Ending kEndings[] = {{},
                                {StopKind::kPowerLossOfAll},
                                {StopKind::kPowerLossOfAll, true},
                                {StopKind::kPowerLoss, true, LastWrite::kDuringSync}};
-constexpr uint32_t kScenes = kShapes * kFormats * std::size(kEndings);
+constexpr uint32_t kScenes = kShapes * kBackupAges * std::size(kEndings);
 constexpr uint32_t kNobody = 3;
 constexpr int kPairsPerScene = 300;
 
 Shape ShapeOf(uint32_t scene) { return static_cast<Shape>(scene % kShapes); }
-Format FormatOf(uint32_t scene) { return static_cast<Format>(scene / kShapes % kFormats); }
-const Ending& EndingOf(uint32_t scene) { return kEndings[scene / kShapes / kFormats]; }
+bool HasEarlyBackup(uint32_t scene) { return scene / kShapes % kBackupAges == 1; }
+const Ending& EndingOf(uint32_t scene) { return kEndings[scene / kShapes / kBackupAges]; }
 
-bool HasUnprovenBatches(uint32_t scene) {
-  return ShapeOf(scene) == Shape::kSimple && FormatOf(scene) == Format::kPlain &&
-         EndingOf(scene).stop == StopKind::kPowerLossOfAll && !EndingOf(scene).uses_journal;
-}
-
-// Broker 1 leads, and ends with a batch that no other replica has.
-void DeposeLeader(Shape shape, std::vector<Step>& steps) {
-  const auto stop = [](Brokers brokers) {
-    return step::Stop{brokers, StopKind::kPowerLossOfAll, LastWrite::kOnlyOnLeader};
+// Broker 1 leads, and ends with one or two batches that no other replica has.
+void DeposeLeader(Shape shape, bool has_two, std::vector<Step>& steps) {
+  const auto stop = [has_two](Brokers brokers) {
+    return step::Stop{brokers, StopKind::kPowerLossOfAll, LastWrite::kOnlyOnLeader,
+                      /*seed=*/has_two ? 1u : 0u};
   };
   steps.insert(steps.end(), {stop(Brokers().set(1)), step::Wait{100}});
   if (shape == Shape::kDeposedLeader) return;
@@ -63,7 +58,7 @@ void DeposeLeader(Shape shape, std::vector<Step>& steps) {
 }
 
 // Two batches in each of three epochs. The last two are newer than the checkpoint and the marks.
-std::vector<Step> WriteLog(Shape shape, Format format) {
+std::vector<Step> WriteLog(Shape shape, bool has_early_backup) {
   using enum Content;
   std::vector<Content> contents(6, kRecords);
   std::vector<Step> steps;
@@ -77,12 +72,12 @@ std::vector<Step> WriteLog(Shape shape, Format format) {
   }
   const auto write = [&](int batch) { return step::Write{0, contents[batch], 2 + batch}; };
   steps.insert(steps.end(), {write(0), write(1), step::FailOver{}, write(2)});
-  if (format == Format::kUpgraded) steps.insert(steps.end(), {step::Backup{}, step::Upgrade{}});
+  if (has_early_backup) steps.push_back(step::Backup{});
   steps.insert(steps.end(), {write(3), step::Wait{2'000}});
-  if (format != Format::kUpgraded) steps.push_back(step::Backup{});
+  if (!has_early_backup) steps.push_back(step::Backup{});
   if (shape == Shape::kMovedStart) steps.push_back(step::DeleteRecords{0, 40});
   if (shape >= Shape::kDeposedLeader && shape <= Shape::kRevivedTail) {
-    DeposeLeader(shape, steps);
+    DeposeLeader(shape, /*has_two=*/has_early_backup && shape == Shape::kReplacedTail, steps);
   } else {
     steps.push_back(step::FailOver{});
   }
@@ -94,17 +89,16 @@ std::vector<Step> WriteLog(Shape shape, Format format) {
 Story StoryOfScene(uint32_t scene) {
   const Ending& ending = EndingOf(scene);
   Story story;
-  story.setting = {.seals = FormatOf(scene) == Format::kSealed,
-                   .uses_journal = ending.uses_journal,
+  story.setting = {.uses_journal = ending.uses_journal,
                    .compacts = ShapeOf(scene) == Shape::kCompacted,
                    .value_bytes = ShapeOf(scene) == Shape::kLargeBatches ? 1'500 : 8,
                    .seed = scene + scene / kShapes};
-  // The former tail then ends a segment, or begins the last one.
-  if (FormatOf(scene) == Format::kUpgraded) {
+  // The former tail then reaches from one segment into the next, or begins the last one.
+  if (HasEarlyBackup(scene)) {
     if (ShapeOf(scene) == Shape::kReplacedTail) story.setting.batches_per_segment = 5;
     if (ShapeOf(scene) == Shape::kRevivedTail) story.setting.batches_per_segment = 4;
   }
-  story.steps = WriteLog(ShapeOf(scene), FormatOf(scene));
+  story.steps = WriteLog(ShapeOf(scene), HasEarlyBackup(scene));
   if (ending.stop)
     story.steps.push_back(
         step::Stop{kAllBrokers, *ending.stop, ending.last_write, story.setting.seed});
@@ -148,9 +142,8 @@ std::vector<Case> ListCases(uint64_t seed) {
       for (uint32_t victim = 0; victim < distinct; ++victim) {
         const std::vector<HarmKind>& kinds = harms[victim];
         for (uint32_t harm = 0; harm < kinds.size(); ++harm) {
-          // Only a few older copies and unproven batches reach the rarest rules of recovery.
-          double share = kinds[harm] == HarmKind::kOlder ? 0.02 : 1;
-          if (HasUnprovenBatches(scene) && absent == kNobody && victim == 0) share = 0;
+          // Only a few older copies reach the rarest rules of recovery.
+          const double share = kinds[harm] == HarmKind::kOlder ? 0.02 : 1;
           add({scene, absent, victim, harm},
               share * std::count(kinds.begin(), kinds.end(), kinds[harm]));
         }

@@ -1,4 +1,4 @@
-// Small logs, crossed with each format, kind of stop, absent replica and harm.
+// Small logs, crossed with each age of a backup, kind of stop, absent replica and harm.
 #pragma once
 
 #include <optional>

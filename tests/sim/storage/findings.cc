@@ -27,27 +27,19 @@ void OnSignal(int signal) {
 }
 
 std::vector<std::string> RequiredCoverage() {
-  std::vector<std::string> names = {"harm: under a running broker",
-                                    "start: a replica is absent",
-                                    "path: compaction",
-
-                                    "path: log copied again",
-                                    "path: repair",
-                                    "path: upgrade"};
+  std::vector<std::string> names = {"harm: under a running broker", "start: a replica is absent",
+                                    "path: compaction", "path: log copied again", "path: repair"};
   for (const char* harm : kHarmNames) names.push_back(Cat("harm: ", harm));
   for (const char* stop : kStopNames) names.push_back(Cat("stop: ", stop));
   for (const char* rule : kRuleNames) names.push_back(Cat("rule: ", rule));
   return names;
 }
 
-std::string GroupOf(const Story& story, const Outcome& outcome) {
-  const char* const format = story.setting.seals                          ? "sealed"
-                             : outcome.coverage.contains("path: upgrade") ? "upgraded"
-                                                                          : "plain";
+std::string GroupOf(const Outcome& outcome) {
   const std::string harm = outcome.harms.empty()       ? "no recent harm"
                            : outcome.harms.size() == 1 ? outcome.harms[0]
                                                        : "several harms";
-  return Cat(outcome.violation, " [", format, "; ", harm, "]");
+  return Cat(outcome.violation, " [", harm, "]");
 }
 
 }  // namespace
@@ -109,7 +101,7 @@ void Findings::Print(const Story& story, const Outcome& outcome) const {
   std::printf(
       "VIOLATION after %.1f processor seconds: %s\n  values of %d bytes, %d batches in a "
       "segment%s%s\n",
-      ProcessorSeconds(), GroupOf(story, outcome).c_str(), setting.value_bytes,
+      ProcessorSeconds(), GroupOf(outcome).c_str(), setting.value_bytes,
       setting.batches_per_segment, setting.uses_journal ? ", journal" : "",
       setting.compacts ? ", compacted" : "");
   for (const std::string& line : outcome.lines) std::printf("  %s\n", line.c_str());
@@ -121,7 +113,7 @@ void Findings::Try(const Story& story) {
   ++stories_;
   for (const auto& [what, count] : outcome.coverage) coverage_[what] += count;
   if (!outcome.failed()) return;
-  std::vector<std::string>& group = groups_[GroupOf(story, outcome)];
+  std::vector<std::string>& group = groups_[GroupOf(outcome)];
   group.push_back(story.flag);
   if (group.size() > 1) return;
   if (!shrinks_) return Print(story, outcome);

@@ -231,11 +231,6 @@ void Inflict(const Target& target, const Harm& harm, const Files& after, sim::Si
   } else {
     status.Update(Replace(disk, harm.path, after.at(harm.path)));
   }
-  // The stated limits were judged by these entries, so no later power failure must take them.
-  const std::string bind = harm.path.substr(0, harm.path.rfind('.')).append(storage::kBindSuffix);
-  if (IsSegment(harm.path) && target.files.contains(bind)) {
-    status.Update(disk.Open(bind, OpenMode::kReadWrite).value()->SyncData());
-  }
   status.Update(disk.SyncDirectory(target.directory));
   if (disk.List(target.directory)->empty()) status.Update(disk.RemoveDirectory(target.directory));
   status.Update(disk.SyncDirectory(""));

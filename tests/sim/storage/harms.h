@@ -53,7 +53,7 @@ struct Harm {
 std::vector<Harm> ListHarms(const Target& target);
 // The files after the harm. A bad sector has zeros.
 Files Preview(const Target& target, const Harm& harm);
-// Makes the harm durable, and a harmed segment's bind file, but no other.
+// Makes the harmed file durable, but no other.
 void Inflict(const Target& target, const Harm& harm, const Files& after, sim::SimFileSystem& disk);
 
 }  // namespace catamaran::storage_sim

@@ -12,7 +12,7 @@
 
 namespace catamaran::storage_sim {
 
-// The bytes of a batch from here on are the same on the wire and in each format on disk.
+// The bytes of a batch from here on are the same on the wire and on disk.
 inline constexpr size_t kBodyAt = 21;
 
 struct Item {

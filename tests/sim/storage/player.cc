@@ -210,13 +210,6 @@ class Player {
     cluster_.Compact();
   }
 
-  void operator()(const step::Upgrade&) {
-    Tell("the upgrade is finalized");
-    ++outcome().coverage["path: upgrade"];
-    world_.setting.seals = true;
-    cluster_.ApplySetting();
-  }
-
   void operator()(const step::Verify&) {
     (*this)(step::Start{kAllBrokers});
     if (outcome().failed()) return;
@@ -271,7 +264,7 @@ class Player {
     if (world_.options.beyond_limits) return nullptr;
     for (const Copies& copies : left) {
       if (setting_.compacts && !copies.HasWholeCandidate()) return "the last whole compacted log";
-      if (copies.MightNotJoinEpochs()) return "the erased end of an epoch in a plain log";
+      if (copies.MightNotJoinEpochs()) return "the erased end of an epoch without a history";
       if (copies.MightResumeWithoutSign(cluster_.running()))
         return "a loss without a sign during an absence";
     }
@@ -279,7 +272,7 @@ class Player {
     return FindLimit(blow);
   }
 
-  const Setting setting_;  // as at the beginning
+  const Setting setting_;
   Cluster cluster_;
   World& world_;
   std::vector<Copies> copies_;                        // by partition
@@ -292,9 +285,9 @@ class Player {
 
 // All files that a deleted topic with the same name and settings has had, by broker and partition.
 const std::vector<Files>& FormerTopic(Setting setting) {
-  static auto* const made = new std::map<std::tuple<int, bool, int, int>, std::vector<Files>>();
-  std::vector<Files>& all = (*made)[{setting.partitions, setting.seals, setting.value_bytes,
-                                     setting.batches_per_segment}];
+  static auto* const made = new std::map<std::tuple<int, int, int>, std::vector<Files>>();
+  std::vector<Files>& all =
+      (*made)[{setting.partitions, setting.value_bytes, setting.batches_per_segment}];
   if (!all.empty()) return all;
   all.resize(kBrokers * setting.partitions);
   setting.is_former_topic = true;

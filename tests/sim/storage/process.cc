@@ -67,10 +67,8 @@ broker::ReplicaConfig Process::Config() const {
   const Setting& setting = world_.setting;
   broker::ReplicaConfig config;
   config.min_insync_replicas = 2;
-  config.keeps_aside = config.seeks_intact_copies = true;
-  config.log.opens_damaged = config.log.keeps_behind_breaks = true;
+  config.log.keeps_behind_breaks = true;
   config.log.uses_journal = setting.uses_journal;
-  config.log.seals = setting.seals;
   config.log.salt = 0x9e3779b9u * (id_ + 1);
   config.log.compact = setting.compacts;
   config.log.delete_old_segments = !setting.compacts;

@@ -13,7 +13,6 @@ class Author {
   explicit Author(uint64_t seed) : random_(seed) {
     story_.flag = Cat("--seed=", seed);
     story_.setting = {.partitions = 1 + Below(3),
-                      .seals = seed % 3 == 1,
                       .uses_journal = random_.OneIn(2),
                       .compacts = random_.OneIn(5),
                       .value_bytes = random_.OneIn(5) ? 900 : 8,
@@ -24,9 +23,7 @@ class Author {
     for (int left = random_.OneIn(8) ? 0 : 2 + Below(2); left > 0; --left) {
       harms_.push_back(static_cast<HarmKind>(Below(kinds)));
     }
-    const int upgrade_at = seed % 3 == 2 ? 2 + Below(kEpisodes / 2) : -1;
     for (int episode = 0; episode < kEpisodes; ++episode) {
-      if (episode == upgrade_at) Add(step::Upgrade{});
       AddTraffic();
       AddFault();
       if (story_.setting.compacts && random_.OneIn(4)) Add(step::Compact{});

@@ -2,7 +2,6 @@
 
 #include <string>
 #include <string_view>
-#include <tuple>
 
 #include "base/text.h"
 
@@ -29,27 +28,11 @@ step::NamedDamage Hurt(int broker, const char* sort, int index = 0) {
 class Scripts {
  public:
   std::vector<Story> Make() {
-    for (const bool seals : {false, true}) {
-      setting_ = {.seals = seals, .batches_per_segment = 12};
-      prefix_ = seals ? "sealed_" : "plain_";
-      AddTailsOfTheLeader();
-      AddHoles();
-      AddOlderFileOfCompactedLog();
-    }
-    setting_ = {.batches_per_segment = 12};
-    prefix_.clear();
-    AddPlainLogs();
-    AddUpgradedLogs();
-    // No file of the leader names the epochs of its hole, which begins among deleted records.
-    Add("hole_without_epochs", With(&Setting::seals),
-        {kWrite, kWrite, kWrite, step::FailOver{}, kWrite, kWrite, step::DeleteRecords{0, 30},
-         Kill(kAllBrokers), Hurt(0, "history: missing"), Hurt(0, ".log: zeros, two batches", 0),
-         Hurt(0, ".log: zeros, batch", 2), Hurt(1, ".log: cut, last byte", -1),
-         Hurt(2, ".log: cut, last byte", -1), kStartAll});
-    AddForeignFilesOfOtherSizes();
-    AddForeignBindFiles();
-    AddReplayAfterRepair();
-    AddSealedLogs();
+    AddTailsOfTheLeader();
+    AddHoles();
+    AddOlderFileOfCompactedLog();
+    AddLostHistories();
+    AddOtherFiles();
     AddDeletionsWithinTornGaps();
     AddTornBatchesThatAreDamagedElsewhere();
     return std::move(stories_);
@@ -60,7 +43,7 @@ class Scripts {
     Add(name, setting_, std::move(steps));
   }
   void Add(std::string_view name, const Setting& setting, std::vector<Step> steps) {
-    stories_.push_back({Cat("--script=", prefix_, name), setting, std::move(steps)});
+    stories_.push_back({Cat("--script=", name), setting, std::move(steps)});
   }
   Setting With(bool Setting::*option) const {
     Setting setting = setting_;
@@ -132,120 +115,52 @@ class Scripts {
          step::Compact{}, step::Verify{}, step::FailOver{}, Hurt(0, ".log: older copy")});
   }
 
-  void AddPlainLogs() {
-    // The power failure takes the bind entries, so only the remains show the hole's epoch.
+  void AddLostHistories() {
+    // No file of the leader names the epochs of its hole, which begins among deleted records.
+    Add("hole_without_epochs",
+        {kWrite, kWrite, kWrite, step::FailOver{}, kWrite, kWrite, step::DeleteRecords{0, 30},
+         Kill(kAllBrokers), Hurt(0, "history: missing"), Hurt(0, ".log: zeros, two batches", 0),
+         Hurt(0, ".log: zeros, batch", 2), Hurt(1, ".log: cut, last byte", -1),
+         Hurt(2, ".log: cut, last byte", -1), kStartAll});
+    // Only the remains show the hole's epoch.
     Add("remains_show_epoch",
         {kWrite, kWrite, kWrite, step::FailOver{}, kWrite, LosePower(kAllBrokers),
          Hurt(0, ".log: cut, last byte", -1), Hurt(1, ".log: cut, last byte", -1),
-         Hurt(2, ".log: zeros, two batches", 1), Hurt(0, "high-watermarks: missing"),
-         Hurt(1, "high-watermarks: missing"), Hurt(2, "high-watermarks: missing"), kStartAll});
+         Hurt(2, "history: missing"), Hurt(2, ".log: zeros, two batches", 1),
+         Hurt(0, "high-watermarks: missing"), Hurt(1, "high-watermarks: missing"),
+         Hurt(2, "high-watermarks: missing"), kStartAll});
+    // A checkpoint from before a truncation comes back, and no history refutes it. Its last batch
+    // is then intact, or damaged.
+    for (const bool is_damaged : {false, true}) {
+      std::vector<Step> steps = {
+          kWrite, StopAhead(kBroker0),   step::Backup{}, kWrite, kStartAll, kWrite,
+          kWrite, LosePower(kAllBrokers)};
+      steps.insert(steps.end(),
+                   {Hurt(0, "checkpoint.clean: older copy"), Hurt(0, "history: missing")});
+      if (is_damaged) steps.push_back(Hurt(0, ".log: zeros, header", 2));
+      steps.insert(steps.end(), {kStartAll, Kill(kAllBrokers), kStartAll});
+      Add(is_damaged ? "older_checkpoint_and_damage" : "older_checkpoint", std::move(steps));
+    }
+    // Only the remains of its history show whose log broker 0 has, and the election waits for it.
+    Add("remains_of_history",
+        {kWrite, LosePower(kAllBrokers), Hurt(0, ".log: zeros, header"), Hurt(0, "history: cut", 1),
+         Hurt(0, "topic-id: cut", 1), Hurt(2, ".log: cut, last byte"), step::Start{~kBroker0},
+         step::Wait{3'500}, kWrite, StopAhead(~kBroker0), Hurt(1, ".log: cut, between batches", 1),
+         kStartAll});
+  }
+
+  void AddOtherFiles() {
     // The journal puts the later batches back into a former topic's segment.
     Setting small = With(&Setting::uses_journal);
     small.batches_per_segment = 4;
     Add("journal_into_foreign_segment", small,
         {kWrite, Kill(kAllBrokers), kStartAll, kWrite, kWrite, kWrite, Kill(kAllBrokers),
          Hurt(0, ".log: foreign file"), kStartAll});
-    // Its third batch has the right epoch, and only a search finds the entry that refutes it.
-    Add("foreign_batch_with_right_epoch", small,
-        {step::FailOver{}, kWrite, kWrite, kWrite, Kill(kAllBrokers), kStartAll, kWrite,
-         Kill(kAllBrokers), Hurt(0, ".log: foreign file"), kStartAll});
-    // A checkpoint from before a truncation comes back, and the power failure takes the bind entry
-    // that refutes it. Its last batch is then intact, or damaged.
-    for (const bool is_damaged : {false, true}) {
-      std::vector<Step> steps = {
-          kWrite, StopAhead(kBroker0),   step::Backup{}, kWrite, kStartAll, kWrite,
-          kWrite, LosePower(kAllBrokers)};
-      steps.push_back(Hurt(0, "checkpoint.clean: older copy"));
-      if (is_damaged) steps.push_back(Hurt(0, ".log: zeros, header", 2));
-      steps.insert(steps.end(), {kStartAll, Kill(kAllBrokers), kStartAll});
-      Add(is_damaged ? "older_checkpoint_and_damage" : "older_checkpoint", std::move(steps));
-    }
-    // The last batch has a wrong offset, and no bind entry. The one before it has a wrong bit.
-    for (const auto& [name, sort, index] :
-         {std::tuple("offset_behind_wrong_offset", ".log: wrong bit, base offset", 1),
-          {"offset_behind_wrong_length", ".log: wrong bit, length", 1},
-          {"offset_behind_wrong_count", ".log: wrong bit, record count", 0}}) {
-      Add(name, {kWrite, kWrite, LosePower(kAllBrokers),
-                 Hurt(1, ".log: wrong bit, base offset", -1), Hurt(1, sort, index), kStartAll});
-    }
-  }
-
-  void AddUpgradedLogs() {
-    Setting setting = setting_;
-    setting.batches_per_segment = 5;
-    // Without the history, only the seals speak against a former topic's plain files.
-    for (const auto& [name, foreign] :
-         {std::pair("no_history_foreign_checkpoint", "checkpoint: foreign file"),
-          {"no_history_foreign_log_start", "log-start: foreign file"}}) {
-      Add(name, setting,
-          {kWrite, kWrite, step::Upgrade{}, kWrite, kWrite, kWrite, kWrite, LosePower(kAllBrokers),
-           Hurt(0, foreign), Hurt(0, "history: missing")});
-    }
-    Add("no_history_foreign_segment", setting,
-        {kWrite, kWrite, step::Upgrade{}, kWrite, kWrite, kWrite, kWrite, LosePower(kAllBrokers),
-         Hurt(0, "history: cut"), Hurt(0, ".log: foreign file", -1)});
-    // The log has more plain batches than the foreign checkpoint, which has a later log start.
-    setting.batches_per_segment = 12;
-    std::vector<Step> steps(17, kWrite);
-    steps.insert(steps.end(),
-                 {step::Upgrade{}, kWrite, Kill(kAllBrokers),
-                  Hurt(0, "checkpoint.clean: foreign file"), Hurt(0, "history: missing")});
-    Add("no_history_foreign_clean_checkpoint", setting, std::move(steps));
-    // The log is copied again, and is sealed from within its first batch on.
-    Add("sealed_within_first_batch",
-        {kWrite, step::DeleteRecords{0, 50}, step::Upgrade{}, Kill(kBroker2),
-         Hurt(2, "directory: missing"), step::Verify{}, step::Stop{kAllBrokers, StopKind::kClean},
-         Hurt(2, ".log: foreign file")});
-  }
-
-  // With markers, a plain log's batches begin at other offsets than the former topic's.
-  void AddForeignFilesOfOtherSizes() {
-    const step::Write marker = Keyed(0, Content::kCommit);
-    Setting small = setting_;
-    small.batches_per_segment = 4;
-    Add("foreign_segment_of_other_sizes", small,
-        {step::FailOver{}, marker, kWrite, marker, marker, Kill(kAllBrokers),
-         Hurt(1, ".log: foreign file"), kStartAll});
-    // No read finds the repaired batches' entries behind the foreign ones.
-    std::vector<Step> steps(9, marker);
-    steps.insert(steps.end(),
-                 {kWrite, kUntilCheckpoint, step::DeleteRecords{0, 80}, Kill(kBroker1),
-                  StopAhead(kBroker0 | kBroker2), Hurt(0, ".bind: foreign file"), kStartAll});
-    Add("foreign_entries_of_other_sizes", steps);
-  }
-
-  // Both candidates have a former topic's bind file, in which epoch 1 begins earlier. Only the
-  // former leader can show that their batches are right, also if the first of them is deleted.
-  void AddForeignBindFiles() {
-    for (const int percent : {0, 40, 70}) {
-      Add(Cat("foreign_bind_files_", percent),
-          {kWrite, kWrite, kWrite, StopAhead(kBroker0, StopKind::kKill),
-           Hurt(1, ".bind: foreign file"), Hurt(2, ".bind: foreign file"),
-           step::DeleteRecords{0, percent}, kWrite, Kill(kBroker1 | kBroker2), kStartAll});
-    }
-  }
-
-  // An append follows a foreign bind entry, which is then repaired. The journal's replay must not
-  // bring it back, since the batch has no other copy by then.
-  void AddReplayAfterRepair() {
-    Add("replay_after_repair", With(&Setting::uses_journal),
-        {step::FailOver{}, kWrite, kWrite, kWrite, step::Stop{kAllBrokers, StopKind::kClean},
-         Hurt(1, ".bind: foreign file"), kStartAll, kWrite, step::Verify{}, Kill(kAllBrokers),
-         Hurt(0, ".log: zeros, header", 2), Hurt(2, ".log: zeros, header", 2), kStartAll});
-  }
-
-  void AddSealedLogs() {
-    Setting setting = With(&Setting::seals);
-    // Only the remains of its history show whose log broker 0 has, and the election waits for it.
-    Add("remains_of_history", setting,
-        {kWrite, LosePower(kAllBrokers), Hurt(0, ".log: zeros, header"), Hurt(0, "history: cut", 1),
-         Hurt(0, "topic-id: cut", 1), Hurt(2, ".log: cut, last byte"), step::Start{~kBroker0},
-         step::Wait{3'500}, kWrite, StopAhead(~kBroker0), Hurt(1, ".log: cut, between batches", 1),
-         kStartAll});
     // The leader gets an older directory with two replaced batches. Its index leads a follower's
     // read past the first one, so it has repaired only the second when it's killed.
-    setting.value_bytes = 900;
-    Add("repair_in_older_directory", setting,
+    Setting large = setting_;
+    large.value_bytes = 900;
+    Add("repair_in_older_directory", large,
         {kWrite, kWrite, StopAhead(kBroker0, StopKind::kKill), step::Backup{}, kWrite,
          step::Start{kBroker0}, Kill(kBroker2), kWrite, step::FailOver{},
          Hurt(0, "directory: older copy"), kStartAll, Kill(kAllBrokers), kStartAll});
@@ -260,8 +175,7 @@ class Scripts {
           kWrite, step::Stop{stopped, StopKind::kPowerLoss, LastWrite::kDuringSync, 2 + 3 * seed},
           step::Start{~late}, step::Wait{3'500}};
       steps.insert(steps.end(), meanwhile.begin(), meanwhile.end());
-      Add(name,
-          {.seals = true, .value_bytes = value_bytes, .batches_per_segment = 12, .seed = seed},
+      Add(name, {.value_bytes = value_bytes, .batches_per_segment = 12, .seed = seed},
           std::move(steps));
     };
     // The leader has only the gap's first batch.
@@ -281,14 +195,13 @@ class Scripts {
       const step::Stop loss{kAllBrokers, StopKind::kPowerLoss, LastWrite::kDuringSync,
                             2 + 3 * seed};
       Add(Cat("torn_batch_damaged_elsewhere_", seed),
-          {.seals = true, .value_bytes = 200, .batches_per_segment = 12, .seed = seed},
+          {.value_bytes = 200, .batches_per_segment = 12, .seed = seed},
           {kWrite, loss, step::Start{~kBroker1}, Hurt(2, ".log: zeros, batch", -1),
            step::Start{kBroker1}});
     }
   }
 
-  Setting setting_;
-  std::string prefix_;  // of the names of stories that are played in both forms of a log
+  const Setting setting_ = {.batches_per_segment = 12};
   std::vector<Story> stories_;
 };
 

@@ -21,11 +21,8 @@ const char* FindLimit(const Blow& blow);
 // Such a log is copied again, so none of its batches counts as an intact copy.
 bool MightKeepLogFromOpening(const Blow& blow);
 
-// Whether the harmed segment loses all that could show which batch it had there.
-bool ErasesPlainBatch(const Blow& blow, const Span& span);
-
-// Whether a wrong epoch next to this batch might get both set aside, since nothing proves either.
-bool MightDisputeNeighbor(const Blow& blow, const Span& span);
+// Whether the harmed log loses all that could show which batch it had there.
+bool ErasesBatch(const Blow& blow, const Span& span);
 
 // Whether the files might look as if the lost batches had never been written.
 bool MightLeaveNoSign(const Blow& blow);

@@ -16,7 +16,6 @@ inline constexpr Brokers kAllBrokers{7};
 
 struct Setting {
   int partitions = 1;
-  bool seals = false;  // from the beginning
   bool uses_journal = false;
   bool compacts = false;
   int value_bytes = 8;
@@ -51,9 +50,10 @@ inline constexpr const char* kHarmNames[] = {"wrong bit",  "zeros",        "cut"
 
 // By storage::RecoveryRule.
 inline constexpr const char* kRuleNames[] = {
-    "named",     "unnamed",  "replaced",    "earlier",      "later",      "outvoted",
-    "undecided", "disowned", "damaged gap", "doubtful gap", "ending gap", "bad sector gap",
-    "no tail",   "cut tail", "kept tail",   "refused"};
+    "named",          "unnamed",      "replaced",         "earlier",
+    "later",          "outvoted",     "disowned",         "damaged break",
+    "doubtful break", "ending break", "bad sector break", "no tail",
+    "cut tail",       "kept tail",    "refused"};
 
 namespace step {
 struct Write {
@@ -98,13 +98,12 @@ struct NamedDamage {  // of the first partition. It's a violation if it's left o
 };
 struct Backup {};  // the source of older copies
 struct Compact {};
-struct Upgrade {};
 struct Verify {};  // starts all brokers, and runs the checks. Each story also ends so
 }  // namespace step
 
 using Step = std::variant<step::Write, step::DeleteRecords, step::Wait, step::FailOver, step::Stop,
                           step::Start, step::InterruptedStart, step::Damage, step::NamedDamage,
-                          step::Backup, step::Compact, step::Upgrade, step::Verify>;
+                          step::Backup, step::Compact, step::Verify>;
 
 struct Story {
   std::string flag;  // that selects it
