@@ -25,9 +25,9 @@ void CheckHistory(std::string_view file) {
   CATAMARAN_CHECK(again.ok() && EncodeHistory(*again, &end) == whole, "a history round trips");
 }
 
-void OpenBeside(const std::string& path, const std::string& file, bool is_valid, bool seals) {
+void OpenBeside(const std::string& path, const std::string& file, bool is_valid) {
   sim::SimFileSystem disk(1);
-  LogHarness h(disk, {.seals = seals});
+  LogHarness h(disk);
   CATAMARAN_CHECK(h.Open().ok(), "an empty log opens");
   for (int i = 0; i < 3; ++i) CATAMARAN_CHECK(h.Append(BatchSpec{}).ok(), "a batch is taken");
   h.Drop();
@@ -52,12 +52,12 @@ void RunOne(std::string_view input) {
   // With a frame that holds, so that the body is looked at.
   const std::string framed = EncodeFrame(FileKind::kLogCheckpoint, input);
   const bool is_checkpoint = DecodeLogCheckpoint(framed).ok();
-  const LogKey key{TestPartition(), 0, Offset(0)};
-  OpenBeside("topic-3/checkpoint", framed, is_checkpoint, /*seals=*/false);
-  OpenBeside("topic-3/checkpoint", SealFrame(key, framed), is_checkpoint, /*seals=*/true);
+  const LogKey key{TestPartition()};
+  OpenBeside("topic-3/checkpoint", framed, /*is_valid=*/false);  // it has no seal
+  OpenBeside("topic-3/checkpoint", SealFrame(key, framed), is_checkpoint);
 
-  if (std::string plain(input); UnsealFrame(key, &plain)) {
-    CATAMARAN_CHECK(SealFrame(key, plain) == input, "a sealed frame round trips");
+  if (const std::string frame = UnsealFrame(key, std::string(input)); !frame.empty()) {
+    CATAMARAN_CHECK(SealFrame(key, frame) == input, "a sealed frame round trips");
   }
   CheckHistory(input);
   std::string body = key.partition.topic.uuid.ToBytes();
@@ -65,7 +65,7 @@ void RunOne(std::string_view input) {
   const std::string history = EncodeFrame(FileKind::kHistory, body.append(input));
   CheckHistory(history);
   HistoryEnd end;
-  OpenBeside("topic-3/history", history, DecodeHistory(history, &end).ok(), /*seals=*/true);
+  OpenBeside("topic-3/history", history, DecodeHistory(history, &end).ok());
 }
 
 }  // namespace
