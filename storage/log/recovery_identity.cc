@@ -64,6 +64,7 @@ absl::Status Loader::CheckConverted() const {
       CATAMARAN_ASSIGN_OR_RETURN(const std::string_view batch, window.At(0, header->size_bytes()));
       is_converted = batch.size() < header->size_bytes() || !BatchCrcMatches(batch);
     }
+    is_converted &= !Has(SegmentFileName(names_.front(), ".bind"));
   }
   if (is_converted) return absl::OkStatus();
   return MakeError(Reason::kCorruptLog,
