@@ -66,7 +66,8 @@ nav:
       - Threat model: SECURITY.md
       - Monitoring: docs/operate/monitoring.md
       - Console: docs/operate/console.md
-      - Restart, upgrade and scale: docs/operate/brokers.md
+      - Restart and scale: docs/operate/brokers.md
+      - Upgrades: docs/operate/upgrades.md
       - The cluster as a file: docs/operate/cluster-file.md
       - Undo a mistake: docs/operate/undo.md
       - Backup and restore: docs/operate/backup.md

@@ -22,7 +22,6 @@ ITEM = re.compile(r"(-|\d+\.) +")
 STRAY_SPACE = re.compile(r" (?=[.,:;)]+( |$))|(?<=\() ")  # The search plugin puts one around each link and code.
 TABLE = re.compile(r"<table>.*?</table>", re.DOTALL)
 PLAIN_BLOCK = re.compile(r"<pre>(?=<span></span><code>([^<]*)</code>)")  # without a language to highlight
-FORWARDING_PAGE = "# Moved\n"  # at a former address in the repository. The site never had that address.
 PICTURES = (".png", ".svg")
 SHORT_CELL_CHARACTERS = 50
 DIAGRAM_COLUMNS_MAX = 84  # A wider one would be too small to read on a phone, so it scrolls.
@@ -108,7 +107,7 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
     """The theme, the pages of the navigation, and all that they link to. Each has its path in the repository."""
     listed = set(pages_of(config.nav))
     for page in files.documentation_pages():
-        if f"docs/{page.src_uri}" not in listed and not page.content_string.startswith(FORWARDING_PAGE):
+        if f"docs/{page.src_uri}" not in listed:
             log.warning("docs/%s isn't in the navigation. Add it to mkdocs.yml.", page.src_uri)
     found = {file.src_uri: file for file in files if file.src_dir != config.docs_dir}
     found["icon.svg"] = File("icon.svg", str(ROOT / "console"), config.site_dir, use_directory_urls=False)

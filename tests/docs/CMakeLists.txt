@@ -6,6 +6,7 @@ catamaran_check(NAME docs_health_findings_test COMMAND python3 tests/docs/health
 catamaran_check(NAME docs_compared_keys_test COMMAND python3 tests/docs/compared_keys_test.py LABELS lint)
 catamaran_check(NAME docs_style_examples_test COMMAND python3 tests/docs/style_examples_test.py LABELS lint)
 catamaran_check(NAME docs_named_commands_test COMMAND python3 tests/docs/named_commands_test.py LABELS lint)
+catamaran_check(NAME docs_earlier_versions_test COMMAND python3 tests/docs/earlier_versions_test.py LABELS lint)
 catamaran_check(NAME docs_references COMMAND python3 tests/docs/references.py LABELS lint)
 catamaran_check(NAME docs_commands_reference LABELS docs
   COMMAND python3 tests/docs/references.py --catamaran $<TARGET_FILE:catamaran>)

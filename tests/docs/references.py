@@ -29,21 +29,6 @@ KINDS = {(False, False): "unary", (False, True): "server stream", (True, False):
 BROKER_FOLDERS = ("broker", "metadata", "raft", "schema", "storage")
 LEVEL = re.compile(r"((?:^ *//.*\n)*)^.*constexpr int32_t kFeatureLevelOf(\w+) = (\d+);", re.MULTILINE)
 LEVEL_COMMENT = "From this level on, "
-# Replaces a comment that is missing, or that needs the code to be understood. "": the constant adds nothing.
-LEVEL_TEXTS = {
-    "Activity": "`GetActivity` measures all brokers.",
-    "Backups": "Backups can be restored.",
-    "ComputedMinInSync": "",
-    "ExpressLinks": "Internal topics have their own connections between brokers, after the next restart.",
-    "ForeignSchemas": "The registry takes schemas that version 0.3.0 can't parse, reserves ids, and knows when a "
-                      "version was registered. A topic can have `schema.validation.*=strict`.",
-    "IntactCopies": "One intact replica is enough to repair a log. Partitions continue without a full disk.",
-    "LongValues": "The value of a setting can have more than 16 KiB.",
-    "OldReads": "The setting `storage.old_reads_percent` can be changed at run time.",
-    "OpenNames": "The setting `allow.everyone.if.no.acl.found` can be turned on.",
-    "Reigns": "A broker notices if the others run on old copies of their directories, and sets its records aside.",
-    "Seals": "Logs are sealed: each new batch proves its partition, offset and leader epoch.",
-}
 
 
 def sentences(comment: str) -> str:
@@ -74,35 +59,25 @@ def calls() -> Iterator[str]:
     yield "\n"
 
 
-def features_by_level() -> dict[int, list[str]]:
-    features = {1: ["Topics, their partitions and replicas, and consumer groups."]}
-    unused = set(LEVEL_TEXTS)
-    sources = (file for folder in BROKER_FOLDERS for file in (ROOT / folder).rglob("*") if file.suffix in (".h", ".cc"))
-    for source in sorted(sources, key=lambda file: (file.name != "feature_level.h", file)):
-        for comment, name, level in LEVEL.findall(source.read_text(encoding="utf-8")):
-            unused.discard(name)
-            said = sentences(comment.replace("//", "")).partition(LEVEL_COMMENT)[2]
-            if not said and name not in LEVEL_TEXTS:
-                sys.exit(f'{source.relative_to(ROOT)}: give kFeatureLevelOf{name} a comment "{LEVEL_COMMENT}..."')
-            features.setdefault(int(level), []).append(LEVEL_TEXTS.get(name, said[:1].upper() + said[1:]))
-    if unused:
-        sys.exit(f"LEVEL_TEXTS has {', '.join(sorted(unused))}, which the code doesn't have")
-    return features
-
-
 def feature_levels() -> Iterator[str]:
+    """The levels at which brokers serve. Each constant's comment says what its level adds."""
+    sources = (file for folder in BROKER_FOLDERS for file in (ROOT / folder).rglob("*") if file.suffix in (".h", ".cc"))
+    code = "".join(source.read_text(encoding="utf-8") for source in sorted(sources))
+    [lowest], [highest] = (map(int, re.findall(rf"kFeatureLevel{end} = (\d+);", code)) for end in ("Min", "Max"))
+    features = {lowest: ["All that no higher level adds. Brokers serve at no lower level."]}
+    for comment, name, level in LEVEL.findall(code):
+        if said := sentences(comment.replace("//", "")).partition(LEVEL_COMMENT)[2]:
+            features.setdefault(int(level), []).append(said[:1].upper() + said[1:])
+        elif name != "RollCall":  # it only tells versions apart
+            sys.exit(f'Give kFeatureLevelOf{name} a comment "{LEVEL_COMMENT}..."')
     changelog = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
-    versions = re.findall(r"^\| (\d[\d.]+) \|.*\| (\d+) \|$", changelog, re.MULTILINE)  # the latest first
-    code = (ROOT / "metadata/image/feature_level.cc").read_text(encoding="utf-8")
-    [highest] = map(int, re.findall(r"kFeatureLevelMax = (\d+);", code))
-    features = features_by_level()
-    if int(versions[0][1]) != highest or sorted(features) != list(range(1, highest + 1)):
+    latest = re.findall(r"^\| \d[\d.]+ \|.*\| (\d+) \|$", changelog, re.MULTILINE)[0]
+    if int(latest) != highest or sorted(features) != list(range(lowest, highest + 1)):
         sys.exit(f"kFeatureLevelMax is {highest}. The table of CHANGELOG.md must have that level, "
-                 "and each level up to it needs a constant kFeatureLevelOf...")
-    yield "| level | since version | from this level on |\n| ---: | --- | --- |\n"
+                 f"and exactly the levels above {lowest} up to it need a constant kFeatureLevelOf...")
+    yield "| level | from this level on |\n| ---: | --- |\n"
     for level, texts in sorted(features.items()):
-        since = [version for version, its_level in versions if int(its_level) >= level][-1]
-        yield f"| {level} | {since} | {' '.join(filter(None, texts))} |\n"
+        yield f"| {level} | {' '.join(texts)} |\n"
 
 
 def conventions(reference: str) -> Iterator[str]:

@@ -20,7 +20,7 @@ SEARCHES = {
     "disaster": "docs/troubleshoot/disaster-recovery.html",
     "a disk died": "docs/troubleshoot/disaster-recovery.html",
     "a disk is lost": "docs/troubleshoot/disaster-recovery.html",
-    "upgrade": "docs/operate/brokers.html",
+    "upgrade": "docs/operate/upgrades.html",
     "exit codes": "docs/reference/command-line.html",
     "troubleshoot": "docs/troubleshoot/index.html",
     "partition_awaits_all": "docs/troubleshoot/health-findings.html",

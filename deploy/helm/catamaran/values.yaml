@@ -12,7 +12,8 @@ smallCluster: false
 # Kubernetes 1.30 and newer. Set it to false if you have rights only in your namespace. That removes no installed guard.
 rolloutGuard: true
 updateStrategy:
-  # OnDelete: an upgrade restarts no broker, and a pod gets the change when you delete it. Use it to fix a broken pod.
+  # OnDelete: an upgrade restarts no broker, and a pod gets the change when you delete it. Use it to fix a broken pod,
+  # or to replace all pods at once, which an upgrade from an old version needs (docs/operate/upgrades.md).
   type: RollingUpdate
   rollingUpdate:
     partition: 0  # pods with lower ordinals keep their version
