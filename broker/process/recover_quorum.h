@@ -1,5 +1,6 @@
 // `catamarand recover-quorum`: recovers from a lost majority, offline and for one directory at a
-// time. docs/quorum-recovery.md explains how to use it, raft/recovery/README.md why it's safe.
+// time. docs/troubleshoot/quorum-recovery.md explains how to use it, raft/recovery/README.md why
+// it's safe.
 #pragma once
 
 #include <string>

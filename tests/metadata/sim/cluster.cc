@@ -200,7 +200,7 @@ void Cluster::NoteDecided(Node& node, const raft::Raft& core) {
 
 // A change must not leave the quorum without a majority. Nobody can know of a directory that was
 // lost a moment ago, or while the leader's messages were held up: then only an operator can help
-// (docs/quorum-recovery.md), and the run ends.
+// (docs/troubleshoot/quorum-recovery.md), and the run ends.
 void Cluster::CheckQuorumSurvives(const Node& leader, const raft::Raft& core) {
   const auto exists = [this](const raft::ReplicaId& voter) { return Exists(voter); };
   if (raft::HasQuorum(core.membership(), exists)) return;
