@@ -1,5 +1,5 @@
 // GroupConsumer reads as a member of a consumer group. The members share the partitions of their
-// topics, and the group stores a committed offset for each partition. docs/consuming.md explains
+// topics, and the group stores a committed offset for each partition. The manual explains
 // how to process records at most once, at least once and exactly once.
 #pragma once
 

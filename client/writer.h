@@ -1,5 +1,5 @@
 // Writer stores records and commits offsets, all or nothing. Process uses it to read, process and
-// write records exactly once. docs/transactions.md has the guarantees.
+// write records exactly once. docs/develop/transactions.md has the guarantees.
 #pragma once
 
 #include <cstdint>

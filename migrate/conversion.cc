@@ -31,8 +31,13 @@ absl::Status CannotConvert(std::string_view what, const absl::Status& cause) {
       ReasonOf(cause) == Reason::kStorageFull ? Reason::kStorageFull : Reason::kStorageFailed;
   return MakeError(
       reason, Cat(what, " can't be converted to this version's format: ", FromAbsl(cause.message()),
-                  " No record was lost. The next start continues, and version 0.5.0 can still "
-                  "open the data directory."));
+                  " No record was lost. The next start continues. Until the upgrade is finalized, "
+                  "version 0.5.0 opens the data directory, too."));
+}
+
+absl::Status Touch(FileSystem& fs, const LogPlan& log, std::string_view name) {
+  CATAMARAN_RETURN_IF_ERROR(fs.Open(log.PathOf(name), OpenMode::kCreate).status());
+  return fs.SyncDirectory(log.directory);
 }
 
 // Zeros in its place would make a read error final that might pass.
@@ -43,7 +48,8 @@ absl::Status CheckReadable(const LogPlan& log) {
         Reason::kStorageFailed,
         Cat(FromAbsl(segment.read_error.message()), " If the disk has a bad sector, replace ",
             SegmentFileName(segment.name, storage::kLogSuffix),
-            " with a copy that has zeros there ('dd conv=noerror,sync' makes one)."));
+            " with a copy that has zeros there, and the same size: 'dd conv=noerror,sync' and then "
+            "'truncate --reference' make one."));
   }
   return absl::OkStatus();
 }
@@ -94,6 +100,10 @@ void Conversion::AfterListing() {
 void Conversion::AfterSurvey() {
   std::erase_if(logs_, [](const Candidate& log) { return log.is_done; });
   if (logs_.empty()) return Finish();
+  RunOn(1, &Conversion::Measure, &Conversion::AfterMeasuring);
+}
+
+void Conversion::AfterMeasuring() {
   size_t count = 0;
   uint64_t bytes = 0;
   uint64_t largest = 0;
@@ -112,7 +122,8 @@ void Conversion::AfterSurvey() {
         Cat("This version converts the logs in the data directory once, one segment after another. "
             "That needs ",
             (spare >> 20) + 1, " MiB of free disk space, but the disk has only ", free_bytes_ >> 20,
-            " MiB. No log was changed. Make room, or enlarge the disk.")));
+            " MiB. Make room, or enlarge the disk. Until the upgrade is finalized, version 0.5.0 "
+            "opens the data directory, too, and can delete topics.")));
   }
   if (count > 0 && options_.on_begin) options_.on_begin(count, bytes);
   const auto threads = std::clamp<uint64_t>(free_bytes_ / spare, 1, options_.threads);
@@ -132,8 +143,6 @@ void Conversion::Finish() {
 
 absl::Status Conversion::List() {
   FileSystem& fs = *options_.fs;
-  CATAMARAN_ASSIGN_OR_RETURN(const FreeSpace space, fs.GetFreeSpace());
-  free_bytes_ = space.free_bytes;
   CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> root, fs.List(""));
   for (const FileInfo& entry : root) {
     if (IsPartitionDirectory(entry)) logs_.push_back({entry.name});
@@ -187,6 +196,9 @@ absl::Status Conversion::LookAt(Candidate& log) const {
   for (const FileInfo& file : files) {
     log.is_done |= file.name == storage::kRivalFile;  // no broker opens it
     log.is_sure |= file.name.ends_with(kBindSuffix);
+    // An interrupted attempt has left it, in the room that this one needs.
+    if (file.name.ends_with(".log.tmp") || file.name.ends_with(".original.tmp"))
+      CATAMARAN_RETURN_IF_ERROR(options_.fs->Remove(Cat(log.directory, "/", file.name)));
     const auto name = storage::ParseSegmentFileName(file.name, storage::kLogSuffix);
     if (!name.has_value() || (history.has_value() && name->base >= history->key.sealed_from))
       continue;
@@ -196,15 +208,26 @@ absl::Status Conversion::LookAt(Candidate& log) const {
   return absl::OkStatus();
 }
 
+absl::Status Conversion::Measure() {
+  CATAMARAN_ASSIGN_OR_RETURN(const FreeSpace space, options_.fs->GetFreeSpace());
+  free_bytes_ = space.free_bytes;
+  marks_.Load(*options_.fs);
+  return absl::OkStatus();
+}
+
 absl::Status Conversion::Convert() {
   PlanOptions planning{.salt = options_.salt,
+                       .restores_history = true,
                        .on_scanned = [this](uint64_t bytes) { work_done_ += bytes; }};
   for (auto some = TakeSome(); !some.empty(); some = TakeSome()) {
     std::vector<LogPlan> plans;
     for (const Candidate& log : some) {
       const auto owner = options_.owners.find(log.directory);
       planning.owner.reset();
-      if (owner != options_.owners.end()) planning.owner = owner->second;
+      if (owner != options_.owners.end()) {
+        planning.owner = owner->second;
+        planning.owner->has_mark = marks_.Find(owner->second.partition).end.end > Offset(0);
+      }
       absl::StatusOr<std::optional<LogPlan>> plan = PlanLog(*options_.fs, log.directory, planning);
       if (plan.ok() && !plan->has_value()) continue;
       absl::Status status = plan.ok() ? CheckReadable(**plan) : plan.status();
@@ -222,10 +245,7 @@ absl::Status Conversion::Convert() {
 // the copy aside are durable first.
 absl::Status Conversion::KeepDoubtful(const LogPlan& log) const {
   FileSystem& fs = *options_.fs;
-  if (log.needs_comparison) {
-    CATAMARAN_RETURN_IF_ERROR(fs.Open(log.PathOf(storage::kCutFile), OpenMode::kCreate).status());
-    CATAMARAN_RETURN_IF_ERROR(fs.SyncDirectory(log.directory));
-  }
+  if (log.needs_comparison) CATAMARAN_RETURN_IF_ERROR(Touch(fs, log, storage::kCutFile));
   storage::AsideCopy copy{.history = {log.history.key}, .is_rival = true};
   for (const SegmentPlan& segment : log.segments) {
     if (!segment.has_refused) continue;
@@ -236,11 +256,11 @@ absl::Status Conversion::KeepDoubtful(const LogPlan& log) const {
     copy.segments.push_back(
         std::make_shared<storage::SegmentFiles>(fs, log.directory, segment.name));
   }
-  if (copy.segments.empty()) return absl::OkStatus();
+  if (copy.segments.empty() || log.has_set_aside) return absl::OkStatus();
   const std::string name = log.directory.substr(log.directory.rfind('/') + 1);
   CATAMARAN_RETURN_IF_ERROR(copy.Write(fs, {name, log.history.key.partition}));
   if (options_.on_set_aside) options_.on_set_aside(log.directory);
-  return absl::OkStatus();
+  return Touch(fs, log, kSetAsideFile);
 }
 
 absl::Status Conversion::Prepare(const LogPlan& log, Replacements& files) const {
@@ -291,7 +311,13 @@ absl::Status Conversion::Write(const std::vector<LogPlan>& logs) {
       CATAMARAN_RETURN_IF_ERROR(storage::IfThere(fs.Remove(log.PathOf(name))));
     CATAMARAN_RETURN_IF_ERROR(files.Add(log.PathOf(storage::kHistoryFile), log.ConvertedHistory()));
   }
-  return files.Commit();
+  CATAMARAN_RETURN_IF_ERROR(files.Commit());
+  for (const LogPlan& log : logs) {
+    const auto has_refused = [](const SegmentPlan& segment) { return segment.has_refused; };
+    if (log.has_set_aside || std::any_of(log.segments.begin(), log.segments.end(), has_refused))
+      CATAMARAN_RETURN_IF_ERROR(storage::IfThere(fs.Remove(log.PathOf(kSetAsideFile))));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace catamaran::migrate

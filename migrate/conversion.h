@@ -15,6 +15,7 @@
 #include "base/mutex.h"
 #include "migrate/log_plan.h"
 #include "migrate/replacements.h"
+#include "storage/committed_marks.h"
 
 namespace catamaran::migrate {
 
@@ -24,7 +25,7 @@ struct ConversionOptions {
   Executor* executor = nullptr;
   int threads = 1;  // of that lane, at most
   uint32_t salt = 0;
-  std::map<std::string, LogOwner> owners = {};  // by directory
+  std::map<std::string, LogOwner> owners = {};  // by directory. It adds their marks
   // On the executor, before anything changes. Not if there is nothing to convert.
   std::function<void(size_t logs, uint64_t bytes)> on_begin = {};
   // Any thread: this log has refused batches, which were copied aside.
@@ -58,12 +59,14 @@ class Conversion {
   void RunOn(int threads, absl::Status (Conversion::*work)(), void (Conversion::*next)());
   void AfterListing();
   void AfterSurvey();
+  void AfterMeasuring();
   void Finish();
 
   // On the pool.
   absl::Status List();
   absl::Status Survey();
   absl::Status LookAt(Candidate& log) const;
+  absl::Status Measure();
   absl::Status Convert();
   std::span<Candidate> TakeSome();
   absl::Status KeepDoubtful(const LogPlan& log) const;
@@ -75,6 +78,7 @@ class Conversion {
   int running_ = 0;  // jobs of the present step
   std::vector<Candidate> logs_;
   uint64_t free_bytes_ = 0;
+  storage::CommittedMarks marks_;
   // Each segment counts twice: when it's scanned, and when it's written.
   std::atomic<uint64_t> work_{0};
   std::atomic<uint64_t> work_done_{0};

@@ -78,7 +78,9 @@ class LogPlanner {
     CATAMARAN_RETURN_IF_ERROR(ScanSegments());
     const std::vector<BatchRun*> runs = Vote();
     const bool is_open = plan_.has_history && !plan_.history.is_converted();
-    if (!is_open && !HasPlainData()) return std::nullopt;
+    // Without its history, each start would scan a converted log again.
+    const bool restores = options_.restores_history && knows_key_ && !plan_.segments.empty();
+    if (!is_open && !restores && !HasPlainData()) return std::nullopt;
     if (!plan_.has_history) MakeHistory(runs);
     CATAMARAN_RETURN_IF_ERROR(SealFrames());
     CATAMARAN_RETURN_IF_ERROR(JudgeBindFiles(runs));
@@ -105,6 +107,7 @@ class LogPlanner {
         bound_.push_back(*name);
       if (file.name.ends_with(".bind.tmp")) plan_.obsolete.push_back(file.name);
     }
+    plan_.has_set_aside = sizes_.contains(kSetAsideFile);
     std::sort(names_.begin(), names_.end());
     std::sort(bound_.begin(), bound_.end());
     return absl::OkStatus();
@@ -142,7 +145,8 @@ class LogPlanner {
     if (!is_expected && named.has_value()) return true;  // a former topic's
     key_.partition = expected;
     // A topic's id is random, so its remains need no checksum as a proof.
-    is_nameless_ = !is_expected && !IsAlmost(file, storage::EncodeTopicId(expected));
+    is_nameless_ = !is_expected && !options_.owner->has_mark &&
+                   !IsAlmost(file, storage::EncodeTopicId(expected));
     return true;
   }
 

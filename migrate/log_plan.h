@@ -17,11 +17,16 @@ namespace catamaran::migrate {
 struct LogOwner {
   TopicPartitionId partition;
   bool has_replicas = false;  // which sync what they acknowledge
+  bool has_mark = false;      // the broker remembers committed records of it
 };
+
+// An empty file, while a log is being converted: see LogPlan::has_set_aside.
+inline constexpr std::string_view kSetAsideFile = "refused";
 
 struct PlanOptions {
   uint32_t salt = 0;  // of the data directory
   std::optional<LogOwner> owner = {};
+  bool restores_history = false;  // of a converted log that has lost it, if it had to be scanned
   // For a person to look at: the owner overrides the files, and the log needs none.
   bool is_inspected = false;
   bool takes_any = false;                               // as in ScanFacts
@@ -38,7 +43,8 @@ struct LogPlan {
   bool has_history = false;     // on the disk
   std::vector<SegmentPlan> segments;
   std::map<std::string, std::string, std::less<>> frames;  // the small files, sealed, by name
-  std::vector<std::string> obsolete;                       // files that no version needs then
+  bool has_set_aside = false;         // an earlier attempt has copied its refused batches
+  std::vector<std::string> obsolete;  // files that no version needs then
   // A batch that nothing proves gets a seal, or bind entries have outlived their batches. Only
   // other replicas can tell whether the log is right.
   bool needs_comparison = false;

@@ -65,13 +65,16 @@ void SpreadSyncedEnd(std::span<BatchRun* const> runs, Offset synced) {
 
 void ContinueEpochs(std::span<BatchRun* const> runs, Offset end, storage::EpochHistory* epochs) {
   const Offset known = end;
+  bool has_stopped = false;
   for (const BatchRun* run : runs) {
     if (run->proof == Proof::kRefused || run->end.offset <= known) continue;
     const Offset begin = std::max(run->begin.offset, known);
     const LeaderEpoch last = epochs->last_epoch();
     // A break between two epochs can have either, and any between them.
     const bool is_unclear = begin > end && last != kNoLeaderEpoch && run->epoch != last;
-    if (is_unclear || begin < end || run->epoch < last) return;
+    has_stopped |= is_unclear || begin < end || run->epoch < last;
+    if (has_stopped && !run->is_proven() && run->epoch != last) *epochs = {};
+    if (has_stopped) continue;
     epochs->Assign(run->epoch, begin);
     end = run->end.offset;
   }

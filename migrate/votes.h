@@ -18,6 +18,8 @@ void RefuseOutvoted(std::span<BatchRun* const> runs, bool has_replicas);
 void SpreadSyncedEnd(std::span<BatchRun* const> runs, Offset synced);
 
 // Continues the `epochs` of the log up to `end`, as far as the runs leave no doubt about any batch.
+// Such epochs would refute an unproven run of a later epoch behind that place, so it clears them
+// then.
 void ContinueEpochs(std::span<BatchRun* const> runs, Offset end, storage::EpochHistory* epochs);
 
 }  // namespace catamaran::migrate

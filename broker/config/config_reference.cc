@@ -182,8 +182,7 @@ std::string ConfigReference() {
   out +=
       "\n## Settings of groups and queues\n\n"
       "Set them with `catamaran config set group/NAME SETTING=VALUE`, or with `kafka-configs.sh`. "
-      "Those that start with\n`share.` or `errors.` are for queues, and need feature level "
-      "10.\n\n" +
+      "Those that start with\n`share.` or `errors.` are for queues.\n\n" +
       SettingsTable(metadata::GroupConfigDefinitions());
   out +=
       "\n## Settings that change at run time\n\n"

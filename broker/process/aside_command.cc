@@ -93,9 +93,7 @@ absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
   // A start converts no log that was confirmed, or moved out of the data directory.
   CATAMARAN_ASSIGN_OR_RETURN(const auto plan, migrate::PlanLog(*fs, path.filename(), {}));
   if (plan.has_value()) {
-    std::vector<std::string> arguments = {path, "--records=json"};
-    if (from > plan->history.plain_start) arguments.push_back(Cat("--from=", from.value()));
-    return RunInspectCommand(arguments, out, stderr);
+    return RunInspectCommand({path, "--records=json"}, out, stderr, from);
   }
   CATAMARAN_ASSIGN_OR_RETURN(const auto log, storage::OpenAsideLog(*fs, {path.filename(), *id}));
   std::string damaged;

@@ -248,7 +248,7 @@ absl::Status PrintInspected(storage::LogInspection log, const InspectArguments& 
 }  // namespace
 
 absl::Status RunInspectCommand(const std::vector<std::string>& arguments, std::FILE* out,
-                               std::FILE* warnings) {
+                               std::FILE* warnings, Offset not_before) {
   if (std::count(arguments.begin(), arguments.end(), "--help") +
           std::count(arguments.begin(), arguments.end(), "-h") >
       0) {
@@ -279,6 +279,7 @@ absl::Status RunInspectCommand(const std::vector<std::string>& arguments, std::F
   if (!log.ok()) return absl::IsNotFound(log.status()) ? no_log : log.status();
   log->files.insert(log->files.begin(), notes.begin(), notes.end());
 
+  if (not_before > log->start) parsed.from = not_before;
   WarnOfJournal(fs, warnings);
   const bool has_records = !parsed.records.empty();
   const Offset start = std::min(log->start, parsed.from.value_or(log->start));

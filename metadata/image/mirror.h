@@ -170,7 +170,7 @@ struct RestoreState {
 //              |                         | cutting   | `mirror rewind`, if can_rewind()
 //   cutting    | join.step is kCutting   | following | the log is cut; new, if nothing is left
 //   any above  |                         | sealing   | a promotion. Of a clean one: only following
-//   sealing    | seal.end isn't -1       | sealed    | no transaction is open, and any leap is added
+//   sealing    | seal.end isn't -1       | sealed    | no transaction is open; any leap is added
 //   sealed     | seal.is_done            | comparing | an adoption. Else only `returned` changes
 // clang-format on
 struct FeedState {

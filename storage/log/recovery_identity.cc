@@ -64,8 +64,9 @@ absl::Status Loader::CheckConverted() const {
       CATAMARAN_ASSIGN_OR_RETURN(const std::string_view batch, window.At(0, header->size_bytes()));
       is_converted = batch.size() < header->size_bytes() || !BatchCrcMatches(batch);
     }
-    is_converted &= !Has(SegmentFileName(names_.front(), ".bind"));
   }
+  for (const auto& [name, size] : files_)
+    is_converted &= history_.has_value() || !name.ends_with(".bind");
   if (is_converted) return absl::OkStatus();
   return MakeError(Reason::kCorruptLog,
                    Cat("The log in ", identity_.directory,

@@ -258,6 +258,59 @@ TEST(ConversionTest, LogThatNothingNamesGetsNoSeals) {
   }
 }
 
+TEST(ConversionTest, BrokersMarkNamesALogThatNothingElseNames) {
+  SimFileSystem fs(1);
+  const LogContents stored = Store(fs, Form::kOnlySegments);
+  ASSERT_TRUE(fs.Remove(PathOf("topic-id")).ok());
+  const storage::CommittedMark mark{{LeaderEpoch(2), Offset(20)}};
+  ASSERT_TRUE(storage::CommittedMarks()
+                  .Save(fs, {{storage::TestPartition(), mark}}, [](auto&) { return true; })
+                  .ok());
+  ASSERT_EQ(Convert(fs), absl::OkStatus());
+  EXPECT_EQ(Opened(fs), stored);
+}
+
+TEST(ConversionTest, ConvertedLogGetsItsLostHistoryBack) {
+  SimFileSystem fs(1);
+  const LogContents stored = Store(fs, Form::kClosed);
+  ASSERT_EQ(Convert(fs), absl::OkStatus());
+  const std::string history = Content(fs, PathOf("history"));
+  ASSERT_TRUE(fs.Remove(PathOf("history")).ok());
+  ASSERT_EQ(Convert(fs), absl::OkStatus());
+  EXPECT_EQ(Content(fs, PathOf("history")), history);
+  EXPECT_EQ(Opened(fs), stored);
+}
+
+TEST(ConversionTest, RepeatCopiesNothingAsideTwice) {
+  SimFileSystem fs(1);
+  Store(fs, Form::kClosed);
+  ASSERT_TRUE(fs.FlipBit(FilesOf(fs, ".log")[1], 15, 6));
+  fs.FailNext(sim::SimDiskOperation::kRename, 1, FilesOf(fs, ".log")[0]);
+  ASSERT_FALSE(Convert(fs).ok());
+  ASSERT_EQ(Convert(fs), absl::OkStatus());
+  EXPECT_THAT(*fs.List("aside"), SizeIs(1));
+  EXPECT_FALSE(fs.Stat(PathOf(kSetAsideFile)).ok());
+}
+
+TEST(ConversionTest, InterruptedCopyTakesNoRoomFromTheNextStart) {
+  SimFileSystem fs(1);
+  const LogContents stored = Store(fs, Form::kClosed);
+  Put(fs, FilesOf(fs, ".log")[0] + ".tmp", std::string(1 << 20, 'x'));
+  fs.SetCapacity(fs.used_bytes());
+  ASSERT_EQ(Convert(fs), absl::OkStatus());
+  EXPECT_EQ(Opened(fs), stored);
+}
+
+TEST(ConversionTest, ListingLeavesAnUnconvertedLogWithDamageAlone) {
+  SimFileSystem fs(1);
+  Store(fs, Form::kKilled);
+  ASSERT_TRUE(fs.FlipBit(FilesOf(fs, ".log")[0], kBatchHeaderBytes, 0));
+  ASSERT_EQ(storage::MoveLogAside(fs, "topic-3"), absl::OkStatus());
+  const uint64_t writes = fs.operation_count();
+  EXPECT_FALSE(storage::ListAside(fs)->logs.at(0).damage.ok());
+  EXPECT_EQ(fs.operation_count(), writes);
+}
+
 TEST(ConversionTest, FormerTopicsLogStartDeletesNothing) {
   SimFileSystem fs(1);
   const LogContents stored = Store(fs, Form::kSealedSince);
