@@ -234,8 +234,8 @@ type GetActivityResponse struct {
 	TimeMs int64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// Sorted by id. Empty for a caller that can't describe the cluster.
 	Brokers []*BrokerActivity `protobuf:"bytes,2,rep,name=brokers,proto3" json:"brokers,omitempty"`
-	// Brokers that didn't answer, or that weren't asked because they are fenced or because the
-	// feature level is below 8. The numbers lack what only they know.
+	// Brokers that didn't answer, or that weren't asked because they are fenced. The numbers lack
+	// what only they know.
 	MissingBrokerIds []int32 `protobuf:"varint,3,rep,packed,name=missing_broker_ids,json=missingBrokerIds,proto3" json:"missing_broker_ids,omitempty"`
 	// Of all topics together. Its name is empty.
 	AllTopics *TopicActivity `protobuf:"bytes,4,opt,name=all_topics,json=allTopics,proto3" json:"all_topics,omitempty"`

@@ -1443,7 +1443,7 @@ type ListGroupsRequest struct {
 	// next_page_token of the previous page. Empty: the first page.
 	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Only groups that subscribe to this topic or have committed offsets in it: none if the caller
-	// can't describe it. Empty: all groups. Brokers of version 0.3.0 list all their groups.
+	// can't describe it. Empty: all groups.
 	Topic         string `protobuf:"bytes,3,opt,name=topic,proto3" json:"topic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -2223,7 +2223,6 @@ type PromoteMirrorRequest struct {
 	// The caller vouches that nothing writes to the source, so it needn't refuse writes.
 	WritersStopped bool `protobuf:"varint,4,opt,name=writers_stopped,json=writersStopped,proto3" json:"writers_stopped,omitempty"`
 	// Looks at the source once, names the obstacles and what would be left out, and changes nothing.
-	// It needs feature level 20. Check that first: brokers of version 0.4.0 ignore it, and promote.
 	ValidateOnly bool `protobuf:"varint,5,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
 	// Group offsets, ACLs, open names, users and topics of this cluster that differ from the source
 	// are no obstacles. They stay, and the notes name them.

@@ -149,7 +149,7 @@ type ProduceRequest struct {
 	BaseSequence int32 `protobuf:"varint,10,opt,name=base_sequence,json=baseSequence,proto3" json:"base_sequence,omitempty"`
 	// The records are stored only if the first one gets this offset. Otherwise the error is
 	// VERSION_MISMATCH, with `log_end` in its metadata. Needs `partition`, and an answer: not
-	// ACKS_NONE. A broker of 0.4.0 ignores this field, so check Receipt.offset_checked.
+	// ACKS_NONE.
 	ExpectedOffset *int64 `protobuf:"varint,11,opt,name=expected_offset,json=expectedOffset,proto3,oneof" json:"expected_offset,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

@@ -1958,8 +1958,7 @@ type QueueStart struct {
 	Partition int32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	// The first record to deliver. One outside of the partition counts as its nearer end.
 	Offset int64 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
-	// Later records that are finished, too: QueuePartition.finished_jobs. Needs feature level 23.
-	// Brokers of version 0.4.0 ignore it, and so deliver those records again.
+	// Later records that are finished, too: QueuePartition.finished_jobs.
 	FinishedJobs  *FinishedJobs `protobuf:"bytes,4,opt,name=finished_jobs,json=finishedJobs,proto3" json:"finished_jobs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2409,12 +2408,11 @@ type ReceiveRequest_Open struct {
 	Credit *ReceiveRequest_Credit `protobuf:"bytes,3,opt,name=credit,proto3" json:"credit,omitempty"`
 	// The broker renews a record's lock for so many milliseconds, at most 12 hours. 0: 5 minutes.
 	ProcessingTimeoutMs int64 `protobuf:"varint,4,opt,name=processing_timeout_ms,json=processingTimeoutMs,proto3" json:"processing_timeout_ms,omitempty"`
-	// The worker opens another stream when this one breaks, and names its deliveries there. So from
-	// feature level 14 on, they stay locked for 5 s after a break. Only such a stream gets `lost`.
+	// The worker opens another stream when this one breaks, and names its deliveries there. So they
+	// stay locked for 5 s after a break. Only such a stream gets `lost`.
 	Resumes bool `protobuf:"varint,5,opt,name=resumes,proto3" json:"resumes,omitempty"`
 	// The unsettled deliveries of the worker's earlier streams, at most 10,000. The broker renews,
-	// returns and releases them like this stream's own, but they use no credit. Brokers of version
-	// 0.3.0 ignore them.
+	// returns and releases them like this stream's own, but they use no credit.
 	Held          []*ReceiveRequest_Held `protobuf:"bytes,6,rep,name=held,proto3" json:"held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

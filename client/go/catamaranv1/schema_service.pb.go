@@ -389,7 +389,7 @@ type SchemaVersion struct {
 	Id int32 `protobuf:"varint,3,opt,name=id,proto3" json:"id,omitempty"`
 	// It's deleted, but not permanently. Its schema can still be read by id.
 	Deleted bool `protobuf:"varint,4,opt,name=deleted,proto3" json:"deleted,omitempty"`
-	// When it was registered, in milliseconds since 1970. 0: before feature level 13.
+	// When it was registered, in milliseconds since 1970. 0: it's unknown.
 	RegisteredAtMs int64 `protobuf:"varint,5,opt,name=registered_at_ms,json=registeredAtMs,proto3" json:"registered_at_ms,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -472,11 +472,10 @@ type SchemaSettings struct {
 	// For JSON Schema: assumes that writers send only the properties that their schema names, so that
 	// an optional property can be added to an open object. The default is false.
 	Lenient *bool `protobuf:"varint,4,opt,name=lenient,proto3,oneof" json:"lenient,omitempty"`
-	// For Avro: refuses a new schema with an invalid name or default. The default is true. Needs
-	// feature level 13.
+	// For Avro: refuses a new schema with an invalid name or default. The default is true.
 	ValidateNew *bool `protobuf:"varint,5,opt,name=validate_new,json=validateNew,proto3,oneof" json:"validate_new,omitempty"`
 	// Only of the registry: no new schema gets an id up to this one, unless it's imported. It never
-	// falls, and every mode allows raising it. Needs feature level 13.
+	// falls, and every mode allows raising it.
 	LastReservedId int32 `protobuf:"varint,6,opt,name=last_reserved_id,json=lastReservedId,proto3" json:"last_reserved_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

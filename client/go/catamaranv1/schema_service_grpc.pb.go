@@ -37,9 +37,9 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Any broker serves every call. The metadata quorum stores schemas from feature level 9 on; below
-// it, changes fail with UNSUPPORTED_VERSION. A subject is a named list of versions, and each
-// version is a schema. A schema has one id in all subjects, and no other schema ever gets that id.
+// Any broker serves every call. The metadata quorum stores the schemas.
+// A subject is a named list of versions, and each version is a schema. A schema has one id in all
+// subjects, and no other schema ever gets that id.
 //
 // The subjects TOPIC-key and TOPIC-value have the rights of their topic: Describe to read, Write to
 // register, and Alter for the rest. Errors have the number of Confluent's REST API in the metadata
@@ -181,9 +181,9 @@ func (c *schemaServiceClient) UpdateSchemaSettings(ctx context.Context, in *Upda
 // All implementations must embed UnimplementedSchemaServiceServer
 // for forward compatibility.
 //
-// Any broker serves every call. The metadata quorum stores schemas from feature level 9 on; below
-// it, changes fail with UNSUPPORTED_VERSION. A subject is a named list of versions, and each
-// version is a schema. A schema has one id in all subjects, and no other schema ever gets that id.
+// Any broker serves every call. The metadata quorum stores the schemas.
+// A subject is a named list of versions, and each version is a schema. A schema has one id in all
+// subjects, and no other schema ever gets that id.
 //
 // The subjects TOPIC-key and TOPIC-value have the rights of their topic: Describe to read, Write to
 // register, and Alter for the rest. Errors have the number of Confluent's REST API in the metadata

@@ -75,7 +75,7 @@ type SecurityServiceClient interface {
 	ListQuotas(ctx context.Context, in *ListQuotasRequest, opts ...grpc.CallOption) (*ListQuotasResponse, error)
 	// Sets and removes limits of one quota.
 	UpdateQuota(ctx context.Context, in *UpdateQuotaRequest, opts ...grpc.CallOption) (*UpdateQuotaResponse, error)
-	// Says how much of their budgets the principals use. Empty below feature level 12.
+	// Says how much of their budgets the principals use.
 	ListBudgets(ctx context.Context, in *ListBudgetsRequest, opts ...grpc.CallOption) (*ListBudgetsResponse, error)
 }
 
@@ -256,7 +256,7 @@ type SecurityServiceServer interface {
 	ListQuotas(context.Context, *ListQuotasRequest) (*ListQuotasResponse, error)
 	// Sets and removes limits of one quota.
 	UpdateQuota(context.Context, *UpdateQuotaRequest) (*UpdateQuotaResponse, error)
-	// Says how much of their budgets the principals use. Empty below feature level 12.
+	// Says how much of their budgets the principals use.
 	ListBudgets(context.Context, *ListBudgetsRequest) (*ListBudgetsResponse, error)
 	mustEmbedUnimplementedSecurityServiceServer()
 }

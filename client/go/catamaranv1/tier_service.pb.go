@@ -1569,10 +1569,10 @@ type RestoreTopicRequest struct {
 	// The new topic has at least so many partitions. Without a catalog, empty ones aren't known.
 	PartitionCount int32 `protobuf:"varint,9,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
 	// Also restores the records that retention or a person has deleted, as far as their objects still
-	// exist. From feature level 20.
+	// exist.
 	IncludeDeleted bool `protobuf:"varint,10,opt,name=include_deleted,json=includeDeleted,proto3" json:"include_deleted,omitempty"`
 	// The ids of the histories to restore, at most 100. A partition that has none of them gets the
-	// history that counts. Brokers of version 0.4.0 ignore it.
+	// history that counts.
 	Histories     []string `protobuf:"bytes,11,rep,name=histories,proto3" json:"histories,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -845,7 +845,6 @@ type ListTopicsRequest struct {
 	// Whether to include internal topics.
 	IncludeInternal bool `protobuf:"varint,3,opt,name=include_internal,json=includeInternal,proto3" json:"include_internal,omitempty"`
 	// Whether to list the trash instead, sorted by name and then by the revision of the deletion.
-	// Brokers of version 0.4.0 ignore this, and then no topic of the answer has `deletion`.
 	Deleted       bool `protobuf:"varint,4,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

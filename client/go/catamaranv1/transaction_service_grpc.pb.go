@@ -33,7 +33,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Any broker serves every call. Below feature level 7, the answer is UNSUPPORTED_VERSION.
+// Any broker serves every call.
 type TransactionServiceClient interface {
 	// Stores records and commits offsets, all or nothing. After an unknown outcome or an error that
 	// can be retried, send the same request again: it takes effect once.
@@ -48,7 +48,7 @@ type TransactionServiceClient interface {
 	// INVALID_TRANSACTION_STATE: none is open. A repetition could abort the id's next transaction.
 	AbortTransaction(ctx context.Context, in *AbortTransactionRequest, opts ...grpc.CallOption) (*AbortTransactionResponse, error)
 	// Deletes a writer with its state, or a transactional id. UNKNOWN_TRANSACTION.
-	// INVALID_TRANSACTION_STATE: it has an unfinished transaction. Needs feature level 12.
+	// INVALID_TRANSACTION_STATE: it has an unfinished transaction.
 	DeleteTransactionalId(ctx context.Context, in *DeleteTransactionalIdRequest, opts ...grpc.CallOption) (*DeleteTransactionalIdResponse, error)
 }
 
@@ -124,7 +124,7 @@ func (c *transactionServiceClient) DeleteTransactionalId(ctx context.Context, in
 // All implementations must embed UnimplementedTransactionServiceServer
 // for forward compatibility.
 //
-// Any broker serves every call. Below feature level 7, the answer is UNSUPPORTED_VERSION.
+// Any broker serves every call.
 type TransactionServiceServer interface {
 	// Stores records and commits offsets, all or nothing. After an unknown outcome or an error that
 	// can be retried, send the same request again: it takes effect once.
@@ -139,7 +139,7 @@ type TransactionServiceServer interface {
 	// INVALID_TRANSACTION_STATE: none is open. A repetition could abort the id's next transaction.
 	AbortTransaction(context.Context, *AbortTransactionRequest) (*AbortTransactionResponse, error)
 	// Deletes a writer with its state, or a transactional id. UNKNOWN_TRANSACTION.
-	// INVALID_TRANSACTION_STATE: it has an unfinished transaction. Needs feature level 12.
+	// INVALID_TRANSACTION_STATE: it has an unfinished transaction.
 	DeleteTransactionalId(context.Context, *DeleteTransactionalIdRequest) (*DeleteTransactionalIdResponse, error)
 	mustEmbedUnimplementedTransactionServiceServer()
 }
