@@ -309,6 +309,9 @@ stage_upgrade() {
   build release catamarand catamaran
   RELEASE=$release build/kafka/venv/bin/python tests/releases/upgrade_test.py \
     --catamarand build/release/broker/catamarand --catamaran build/release/client/cli/catamaran
+  release=$(tests/releases/build.sh 0.4.0)
+  RELEASE=$release python3 tests/releases/older_test.py -k Rolled \
+    --catamarand build/release/broker/catamarand --catamaran build/release/client/cli/catamaran
 }
 
 stage_soak() {
