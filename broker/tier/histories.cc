@@ -10,6 +10,23 @@
 #include "base/text.h"
 
 namespace catamaran::broker::tier {
+namespace {
+
+// The low 32 bits of a name are random in version 0.4.0. Later versions count a broker's objects
+// there, from its start (TierContext::NameObject).
+constexpr uint32_t kOldNumberMin = 1 << 24;
+
+bool HasOldName(const ObjectName& name) {
+  return static_cast<uint32_t>(name.random) >= kOldNumberMin;
+}
+
+// `earlier` sorts before `later`, or is null.
+bool AreRivals(const ObjectName* earlier, const ObjectName& later) {
+  return earlier != nullptr && later.base < earlier->end &&
+         (later.history() != earlier->history() || later.epoch != earlier->epoch);
+}
+
+}  // namespace
 
 std::vector<History> AllHistories(const StoredObjects& objects) {
   std::map<uint32_t, History> by_id;
@@ -47,10 +64,21 @@ bool HaveRivals(const StoredObjects& objects) {
   const ObjectName* furthest = nullptr;
   for (const StoredObject& each : objects) {
     const ObjectName& name = each.name;
-    if (furthest != nullptr && name.base < furthest->end &&
-        (name.history() != furthest->history() || name.epoch != furthest->epoch))
-      return true;
+    if (AreRivals(furthest, name)) return true;
     if (furthest == nullptr || name.end > furthest->end) furthest = &name;
+  }
+  return false;
+}
+
+bool HaveOldRivals(const StoredObjects& objects) {
+  const ObjectName* furthest = nullptr;
+  const ObjectName* furthest_old = nullptr;
+  for (const StoredObject& each : objects) {
+    const ObjectName& name = each.name;
+    const bool is_old = HasOldName(name);
+    if (AreRivals(is_old ? furthest : furthest_old, name)) return true;
+    if (furthest == nullptr || name.end > furthest->end) furthest = &name;
+    if (is_old && (furthest_old == nullptr || name.end > furthest_old->end)) furthest_old = &name;
   }
   return false;
 }

@@ -25,6 +25,9 @@ std::vector<History> LastHistories(const StoredObjects& objects);
 // Whether two leaders' objects have an offset in common, as after a fork. An orphan of a former
 // leader and a repair's object look the same. Pure.
 bool HaveRivals(const StoredObjects& objects);
+// Like HaveRivals, but one of the two objects must have a name of version 0.4.0, which didn't store
+// its confirmations. README.md says how such a name is recognized, and when that fails. Pure.
+bool HaveOldRivals(const StoredObjects& objects);
 // Keeps the first kHistoriesShownMax, and reads the times of their newest records.
 void DateHistories(Bucket bucket, TopicPartitionId partition, std::vector<History> histories,
                    Result<std::vector<StoredHistory>> done);

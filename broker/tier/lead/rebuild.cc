@@ -47,7 +47,7 @@ class Rebuilder : public Steps<Rebuilder> {
   // own.
   void OnListed(StoredObjects objects) {
     const metadata::BucketRef bucket = context_->metadata->image()->bucket();
-    if (bucket->is_contested || !bucket->abandoned.empty() || HaveRivals(objects))
+    if (bucket->is_contested || !bucket->abandoned.empty() || HaveOldRivals(objects))
       salvage_.DistrustBelow(state_.end());
     salvage_.SetObjects(std::move(objects));
     bucket_.CheckMarker(Step(&Rebuilder::Advance));  // an unmounted folder looks empty

@@ -50,7 +50,7 @@ class ExtentFinder : public Steps<ExtentFinder> {
       if (!chosen_ && IsChosen(each.id)) chosen_ = each;
     }
     objects_ = WithoutAbandoned(objects, terms_);
-    extent_.has_rivals = HaveRivals(objects_);
+    extent_.has_rivals = HaveOldRivals(objects_);
     bucket_.CheckMarker(Step(&ExtentFinder::ChooseHead));
   }
 

@@ -92,6 +92,20 @@ class TierHistoriesTest : public TieringFixture {
     }
     return absl::DeadlineExceededError("the restore doesn't end: " + response.ShortDebugString());
   }
+  // Writes 20 records. One leader leaves orphans of them, and the next one commits its own upload.
+  void WriteWithOrphans() {
+    const std::string part = Cat("/0/", absl::Dec(ends_[0], absl::kZeroPad20));
+    refuses_ = [part](const HttpCall& call) {
+      return call.method == "GET" && absl::StrContains(KeyOf(call), part);
+    };
+    WriteAndWait(20);
+    StopAll();
+    refuses_ = [](const HttpCall&) { return false; };
+    StartAll();
+    Run(20s);
+    ASSERT_EQ(State().end(), Offset(ends_[0]));
+    ASSERT_NE(IdOf(Keys(part).at(0)), IdOf(Keys(part).back()));
+  }
   void Purge() { Change(metadata::DeleteTopicCommand{.name = "t", .purge = true}); }
 
   std::set<std::string> theirs_;  // keys
@@ -237,79 +251,29 @@ TEST_F(TierHistoriesTest, RecordsThatTheEndOfTieringHasDeletedComeBack) {
   EXPECT_EQ(ReadFrom(0), "0-99");
 }
 
-// The metadata as version 0.4.0 has left it: without runs, and without a confirmation. No two of
-// its objects have the same history.
-class TierOldMetadataTest : public TierHistoriesTest {
- protected:
-  void WriteWithoutRuns(int objects) {
-    for (int i = 0; i < objects; ++i) {
-      WriteAndWait(20);
-      metadata::TierState state = State();
-      state.runs.clear();
-      Change(metadata::UpdateTierCommand{Id(), Partition().leader_epoch, state.revision, state});
-      Restart();
-    }
-  }
-  void ConfirmAndForget() {
-    Confirm();
-    metadata::BucketState state = *Running().metadata()->image()->bucket();
-    state.catalogs.insert(state.catalogs.begin(), state.abandoned.begin(), state.abandoned.end());
-    state.abandoned.clear();
-    Change(metadata::UpdateBucketCommand{state});
-  }
-};
+// The parameter is the log start offset. At 20, no run proves the first object. At 60, there are no
+// runs, and the restore must find the head.
+class TierOrphansTest : public TierHistoriesTest, public testing::WithParamInterface<int> {};
 
-TEST_F(TierOldMetadataTest, ObjectsWithoutAProofWaitForAPerson) {
-  WriteWithoutRuns(3);
-  checker_.Destroy(Keys().back());
+TEST_P(TierOrphansTest, DeletedRecordsComeBackWithoutAChoiceOrALoss) {
   WriteAndWait(20);
-  EXPECT_EQ(State().end(), Offset(60));
-  EXPECT_THAT(Findings(), HasSubstr("offsets 0 to 59"));
-  EXPECT_EQ(Repair(false), "40-59");
-  EXPECT_EQ(ReadFrom(0), "0-39 CORRUPT_LOG");
-  EXPECT_EQ(State().end(), Offset(80));
-}
-
-TEST_F(TierOldMetadataTest, APersonChoosesBetweenRivals) {
-  WriteWithoutRuns(1);
-  ForkAndWrite(20);
-  ConfirmAndForget();
-  WriteWithoutRuns(2);
-  Set({{"local.retention.ms", "-2"}});
+  Restart();
   WriteAndWait(20);
-  checker_.Destroy(OurKeys().back());
-  EXPECT_EQ(Repair(false), "0-59");
-  PassDays(3);
-  ASSERT_EQ(histories_.at(0).id(), IdOf(OurKeys().back()));
-  EXPECT_EQ(Repair(false, {histories_[0].id()}), "");
-  EXPECT_EQ(ReadFrom(0) + Findings(), "0-79");
+  DeleteBefore(20);
+  WriteWithOrphans();  // their manifests lack the first object
+  if (GetParam() > 20) DeleteBefore(GetParam());
+  Run(5s);
+  v1::RestoreTopicRequest request;
+  request.set_include_deleted(true);
+  ASSERT_EQ(RestoreAsSaved(request).status(), absl::OkStatus());
+  EXPECT_EQ(ReadFrom(0), "0-59");
 }
+INSTANTIATE_TEST_SUITE_P(Starts, TierOrphansTest, testing::Values(20, 60));
 
-// The lost offsets have only the other side's object, and later ones show that there are two.
-TEST_F(TierOldMetadataTest, ARepairTakesNoObjectByItselfWhereOthersHaveRivals) {
-  WriteWithoutRuns(1);
-  ForkAndWrite(40);
-  ConfirmAndForget();
-  WriteWithoutRuns(1);
-  ASSERT_EQ(State().released, Offset(40));
-  Set({{"local.retention.ms", "-2"}, {"local.retention.bytes", "-2"}});
-  WriteWithoutRuns(2);
-  for (const std::string& key : {OurKeys().at(1), OurKeys().at(3)}) checker_.Destroy(key);
-  EXPECT_EQ(Repair(false), "0-39");
-  EXPECT_EQ(Repair(false, {IdOf(Keys().front())}), "20-39");
-}
-
-// The folder of a lost cluster of version 0.4.0. All 16 digits of a name are random, and its
-// catalogs have neither runs nor a confirmation.
-class TierOldBucketTest : public TierHistoriesTest {
+// Builds objects of version 0.4.0. All 16 digits of a name are random, so each is its own history.
+class TierOldObjectsTest : public TierHistoriesTest {
  protected:
   using Row = broker::tier::Row;
-
-  TierOldBucketTest() {
-    request_.set_folder(cluster_);
-    request_.set_skip_schemas(true);
-    ends_[0] = 60;
-  }
 
   // Stores the 20 records after `leaves`, adds their leaf, and returns the new head.
   Row PutObject(std::vector<Row>* leaves, LeaderEpoch epoch, char filler) {
@@ -325,13 +289,125 @@ class TierOldBucketTest : public TierHistoriesTest {
 
     broker::tier::ObjectWriter writer;
     const std::vector<Row> chunks = {writer.AddChunk(base, read, end, {began_, began_}).value()};
-    const broker::tier::ObjectName name{base, end, epoch, NewName()};
+    // Without that bit, one name in 256 would pass for a later version's.
+    const broker::tier::ObjectName name{base, end, epoch, NewName() | uint64_t{1} << 24};
     writer.SetName(name);
     leaves->push_back(writer.AddLeaf(chunks));
     const Row head = writer.AddHead(*leaves, /*page_rows=*/64);
-    bucket_.s3.objects[Cat(cluster_, "/", broker::tier::FolderOf(stored_), name.ToString())] =
-        writer.Finish({stored_, "t", head, leaves->back()});
+    bucket_.s3.objects[KeyOfObject(name)] = writer.Finish({stored_, "t", head, leaves->back()});
     return head;
+  }
+
+  std::string KeyOfObject(const broker::tier::ObjectName& name) const {
+    return Cat(cluster_, "/", broker::tier::FolderOf(stored_), name.ToString());
+  }
+  uint64_t NewName() { return 1 + random_.Below(UINT64_MAX); }
+
+  std::string cluster_ = Running().metadata()->image()->cluster_id().uuid.ToString();
+  TopicPartitionId stored_ = Id();
+  Random random_{uint64_t{4}};
+};
+
+// A running cluster as version 0.4.0 has left it: without runs, and without a confirmation.
+class TierOldMetadataTest : public TierOldObjectsTest {
+ protected:
+  // Replaces each upload with an old object that has the same offsets.
+  void WriteOld(int objects) {
+    for (int i = 0; i < objects; ++i) {
+      WriteAndWait(20);
+      metadata::TierState state = State();
+      const Row uploaded = broker::tier::DecodeRow(state.manifest).value();
+      const Row head = PutObject(&leaves_, state.uploaded.epoch, filler_);
+      ASSERT_EQ(head.end, state.end());
+      state.manifest = broker::tier::EncodeRow(head);
+      state.bytes = head.bytes;
+      CommitWithoutRuns(state);
+      bucket_.s3.objects.erase(KeyOfObject(uploaded.object));
+      Restart();
+    }
+  }
+  void CommitWithoutRuns(metadata::TierState state) {
+    state.runs.clear();
+    Change(metadata::UpdateTierCommand{Id(), Partition().leader_epoch, state.revision, state});
+  }
+  // The other side reaches a higher epoch.
+  void ForkConfirmAndForget(int objects) {
+    const std::vector<Row> ours = leaves_;
+    Fork([&] {
+      Restart();
+      Restart();
+      WriteOld(objects);
+    });
+    leaves_ = ours;
+    Confirm();
+    metadata::BucketState state = *Running().metadata()->image()->bucket();
+    state.catalogs.insert(state.catalogs.begin(), state.abandoned.begin(), state.abandoned.end());
+    state.abandoned.clear();
+    Change(metadata::UpdateBucketCommand{state});
+  }
+
+  std::vector<Row> leaves_;
+};
+
+TEST_F(TierOldMetadataTest, ObjectsWithoutAProofWaitForAPerson) {
+  WriteOld(3);
+  checker_.Destroy(Keys().back());
+  WriteAndWait(20);
+  EXPECT_EQ(State().end(), Offset(60));
+  EXPECT_THAT(Findings(), HasSubstr("offsets 0 to 59"));
+  EXPECT_EQ(Repair(false), "40-59");
+  EXPECT_EQ(ReadFrom(0), "0-39 CORRUPT_LOG");
+  EXPECT_EQ(State().end(), Offset(80));
+}
+
+TEST_F(TierOldMetadataTest, APersonChoosesBetweenRivals) {
+  WriteOld(1);
+  ForkConfirmAndForget(1);
+  WriteOld(2);
+  Set({{"local.retention.ms", "-2"}});
+  WriteAndWait(20);
+  checker_.Destroy(OurKeys().back());
+  EXPECT_EQ(Repair(false), "0-59");
+  PassDays(3);
+  ASSERT_EQ(histories_.at(0).id(), IdOf(OurKeys().back()));
+  EXPECT_EQ(Repair(false, {histories_[0].id()}), "");
+  EXPECT_EQ(ReadFrom(0) + Findings(), "0-79");
+}
+
+// The lost offsets have only the other side's object, and later ones show that there are two.
+TEST_F(TierOldMetadataTest, ARepairTakesNoObjectByItselfWhereOthersHaveRivals) {
+  WriteOld(1);
+  ForkConfirmAndForget(2);
+  WriteOld(1);
+  ASSERT_EQ(State().released, Offset(40));
+  Set({{"local.retention.ms", "-2"}, {"local.retention.bytes", "-2"}});
+  WriteOld(2);
+  for (const std::string& key : {OurKeys().at(1), OurKeys().at(3)}) checker_.Destroy(key);
+  EXPECT_EQ(Repair(false), "0-39");
+  EXPECT_EQ(Repair(false, {IdOf(Keys().front())}), "20-39");
+}
+
+TEST_F(TierOldMetadataTest, ARepairTakesOldObjectsWhereOnlyNewOnesHaveRivals) {
+  WriteOld(2);
+  Set({{"local.retention.ms", "-2"}, {"local.retention.bytes", "-2"}});
+  WriteWithOrphans();
+  Restart();
+  WriteAndWait(20);
+  CommitWithoutRuns(State());
+  checker_.Destroy(Keys().back());
+  EXPECT_EQ(Repair(false), "");
+  EXPECT_EQ(ReadFrom(0), "0-79");
+}
+
+// The folder of a lost cluster of version 0.4.0. Its catalogs have neither runs nor a confirmation.
+class TierOldBucketTest : public TierOldObjectsTest {
+ protected:
+  TierOldBucketTest() {
+    cluster_ = "9f1c2f4e-8a56-4c5e-9c0d-0f6f5c8a2b11";
+    stored_.topic = TopicId{Uuid::FromString("5d0c7a31-42be-4f0a-8c11-7e2b9a6d3f40").value()};
+    request_.set_folder(cluster_);
+    request_.set_skip_schemas(true);
+    ends_[0] = 60;
   }
 
   void PutCatalog(const Row& head, int64_t revision, int64_t start = 0) {
@@ -358,12 +434,6 @@ class TierOldBucketTest : public TierHistoriesTest {
         Buffer::FromString(storage::EncodeFrame(storage::FileKind::kTierCatalog, body));
   }
 
-  uint64_t NewName() { return 1 + random_.Below(UINT64_MAX); }
-
-  const std::string cluster_ = "9f1c2f4e-8a56-4c5e-9c0d-0f6f5c8a2b11";
-  const TopicPartitionId stored_{
-      TopicId{Uuid::FromString("5d0c7a31-42be-4f0a-8c11-7e2b9a6d3f40").value()}, PartitionIndex(0)};
-  Random random_{uint64_t{4}};
   v1::RestoreTopicRequest request_;
 };
 
