@@ -236,6 +236,7 @@ absl::StatusOr<TopicId> Admin::DeleteTopic(std::string_view name, std::optional<
 
 absl::StatusOr<Offset> Admin::DeleteRecords(const TopicPartition& partition,
                                             std::optional<Offset> before) {
+  CATAMARAN_RETURN_IF_ERROR(impl_->CheckClusterIsSupported());
   v1::DeleteRecordsRequest request;
   request.set_topic(partition.topic);
   request.set_partition(partition.partition.value());
@@ -250,6 +251,7 @@ absl::StatusOr<Offset> Admin::DeleteRecords(const TopicPartition& partition,
 
 absl::StatusOr<std::vector<OffsetAnswer>> Admin::ListOffsets(
     const std::vector<OffsetQuery>& queries, IsolationLevel isolation_level) {
+  CATAMARAN_RETURN_IF_ERROR(impl_->CheckClusterIsSupported());
   return impl_->ListOffsets(queries, isolation_level);
 }
 
