@@ -142,19 +142,20 @@ absl::StatusOr<std::optional<migrate::LogPlan>> PlanInspected(FileSystem& fs,
   return migrate::PlanLog(fs, directory, options);
 }
 
-// What the view of an unconverted log can't show.
-std::vector<storage::InspectedFile> NotesOn(const migrate::LogPlan& plan) {
-  std::vector<storage::InspectedFile> notes = {
-      {"format", "that of an earlier version. This is the log as a broker's start converts it"}};
+// What the view of an unconverted log can't show. Returns whether it refutes no batch.
+bool DescribePlan(const migrate::LogPlan& plan, bool only_doubts, std::string* text) {
+  if (!only_doubts)
+    *text +=
+        "format: that of an earlier version. This is the log as a broker's start converts it\n";
+  bool is_intact = true;
   for (const migrate::SegmentPlan& segment : plan.segments) {
     if (!segment.doubt.has_value()) continue;
-    notes.push_back({SegmentFileName(segment.name, storage::kLogSuffix),
-                     Cat(segment.has_refused ? "the log refutes whole batches"
-                                             : "no bind entry proves some batches",
-                         ", from offset ", segment.doubt->offset.value(), " on"),
-                     segment.has_refused});
+    is_intact &= !segment.has_refused;
+    *text += Cat(SegmentFileName(segment.name, storage::kLogSuffix), ": has ",
+                 segment.has_refused ? "refuted" : "unproven", " batches from offset ",
+                 segment.doubt->offset.value(), " on\n");
   }
-  return notes;
+  return is_intact;
 }
 
 std::string LineOfRange(const storage::InspectedRange& range) {
@@ -269,22 +270,21 @@ absl::Status RunInspectCommand(const std::vector<std::string>& arguments, std::F
       std::make_unique<storage::ReadOnlyFileSystem>(std::move(parent));
   parsed.hints.salt = FindSaltAbove(path);
   CATAMARAN_ASSIGN_OR_RETURN(auto plan, PlanInspected(*view, path.filename(), parsed));
-  std::vector<storage::InspectedFile> notes;
+  const bool has_records = !parsed.records.empty();
+  std::string text;
+  bool is_intact = true;
   if (plan.has_value()) {
-    notes = NotesOn(*plan);
+    is_intact = DescribePlan(*plan, /*only_doubts=*/has_records, &text);
     view = std::make_unique<migrate::SealedView>(std::move(view), *std::move(plan));
   }
   FileSystem& fs = *view;
   auto log = storage::InspectLog(fs, path.filename(), parsed.hints);
   if (!log.ok()) return absl::IsNotFound(log.status()) ? no_log : log.status();
-  log->files.insert(log->files.begin(), notes.begin(), notes.end());
 
   if (not_before > log->start) parsed.from = not_before;
   WarnOfJournal(fs, warnings);
-  const bool has_records = !parsed.records.empty();
   const Offset start = std::min(log->start, parsed.from.value_or(log->start));
-  std::string text;
-  const bool is_intact = DescribeInspection(*log, start, /*only_doubts=*/has_records, &text);
+  is_intact &= DescribeInspection(*log, start, /*only_doubts=*/has_records, &text);
   if (is_intact && !has_records) text += "The log is intact.\n";
   CATAMARAN_RETURN_IF_ERROR(PrintOutput(text, has_records ? warnings : out));
   if (has_records)

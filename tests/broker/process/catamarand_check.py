@@ -66,7 +66,7 @@ class CatamarandTest(unittest.TestCase):
         broker = self.start()
         with broker.connect("peer") as connection:
             self.assertFalse(says_something(connection, FIRST_BYTES["client"]))
-        brokers.wait_for("the advice", lambda: "upgrade through 0.2.0, or stop all brokers" in broker.log())
+        brokers.wait_for("the advice", lambda: "stop all brokers, and start all" in broker.log())
 
     def test_start_serve_stop_restart(self):
         began = time.monotonic()

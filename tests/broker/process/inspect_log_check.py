@@ -134,7 +134,7 @@ class InspectLog(unittest.TestCase):
         former = self.unpack(RELEASES / "0.4.0-crashed.tar.xz") / "trimmed-0"
         for name in ("log-start", "checkpoint"):
             shutil.copy(former / name, self.log)
-            self.expect(range(RECORDS), f"{name}: is a former topic's")
+            self.expect(range(RECORDS), f"{name}: is damaged, or another partition's")
 
     def test_plain_batches_in_a_rival(self) -> None:
         plain = self.inspect("--records", "batches").stdout

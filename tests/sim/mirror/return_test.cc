@@ -16,6 +16,7 @@ class ReturnTest : public MirroringFixture {
   void Move(bool by_force = false) {
     Write("ab");
     Commit(source, "g", 1);
+    Run(1s);  // the source's other coordinators load their new partitions
     Follow();
     Fence();
     Run(6s);
