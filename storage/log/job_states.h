@@ -172,6 +172,7 @@ struct MaintenanceJob::State {
   bool move_log_start = false;
   Offset log_start{0};
   std::vector<std::shared_ptr<SegmentFiles>> to_remove;
+  bool removes_last_row = false;  // the last of them is the last one that the checkpoint names
   std::vector<DeletedSegment> deleted;
   bool directory_ready = true;
 

@@ -105,6 +105,7 @@ void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool finishe
 
 void PartitionLog::Impl::MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job) {
   for (size_t i = 0; i < segments; ++i) job->to_remove.push_back(state.segments[i].files);
+  job->removes_last_row = segments > 0 && state.segments[segments - 1].end >= state.recovery_end;
   had_checkpoint = false;
   job->log_start = std::max(start, state.log_start);
   job->move_log_start = start > state.log_start;

@@ -183,7 +183,9 @@ absl::Status MaintenanceJob::State::RunMoveLogStart() {
   }
   removing = !to_remove.empty();
   for (const auto& files : to_remove) CATAMARAN_RETURN_IF_ERROR(RemoveSegment(*files));
-  return absl::OkStatus();
+  // The next checkpoint might name no segment. If a power failure then brought some of these back,
+  // a start would scan them, and forget the producers at the first missing one.
+  return removes_last_row ? fs->SyncDirectory(identity.directory) : absl::OkStatus();
 }
 
 }  // namespace catamaran::storage
