@@ -27,13 +27,17 @@ struct Ending {
   std::optional<StopKind> stop;  // none: the brokers keep running
   bool uses_journal = false;
   LastWrite last_write = LastWrite::kNone;
+  // The last write has three batches. No later seal says that they were synced, so harm to them can
+  // look like a torn write.
+  bool is_long = false;
 };
 constexpr Ending kEndings[] = {{},
                                {StopKind::kClean},
                                {StopKind::kKill},
                                {StopKind::kPowerLossOfAll},
                                {StopKind::kPowerLossOfAll, true},
-                               {StopKind::kPowerLoss, true, LastWrite::kDuringSync}};
+                               {StopKind::kPowerLoss, true, LastWrite::kDuringSync},
+                               {StopKind::kKill, false, LastWrite::kDuringSync, true}};
 constexpr uint32_t kScenes = kShapes * kBackupAges * std::size(kEndings);
 constexpr uint32_t kNobody = 3;
 constexpr int kPairsPerScene = 300;
@@ -101,7 +105,8 @@ Story StoryOfScene(uint32_t scene) {
   story.steps = WriteLog(ShapeOf(scene), HasEarlyBackup(scene));
   if (ending.stop)
     story.steps.push_back(
-        step::Stop{kAllBrokers, *ending.stop, ending.last_write, story.setting.seed});
+        step::Stop{kAllBrokers, *ending.stop, ending.last_write,
+                   ending.is_long ? 2 + 3 * story.setting.seed : story.setting.seed});
   return story;
 }
 
