@@ -1,11 +1,10 @@
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "absl/time/time.h"
 #include "base/text.h"
+#include "google/protobuf/util/field_mask_util.h"
+#include "google/protobuf/util/time_util.h"
 #include "schema/json_text.h"
 #include "schema/protobuf/json.h"
 #include "schema/protobuf/values.h"
@@ -15,11 +14,13 @@ namespace {
 
 constexpr int32_t kNanosMax = 999'999'999;
 
-// With 0, 3, 6 or 9 digits.
-std::string FractionText(int32_t nanos) {
-  std::string digits = Cat(absl::Dec(nanos, absl::kZeroPad9));
-  while (digits.ends_with("000")) digits.resize(digits.size() - 3);
-  return digits.empty() ? "" : "." + digits;
+// The library doesn't check the ranges, so the caller must.
+template <class TimeMessage>
+std::string TimeText(int64_t seconds, int32_t nanos) {
+  TimeMessage message;
+  message.set_seconds(seconds);
+  message.set_nanos(nanos);
+  return pb::util::TimeUtil::ToString(message);
 }
 
 // These three return nullopt for a value that the type's string can't express.
@@ -28,36 +29,26 @@ std::optional<std::string> TimestampText(const Decoded& message) {
   const auto nanos = static_cast<int32_t>(message.Last(2).bits);
   if (seconds < kTimestampSecondsMin || seconds > kTimestampSecondsMax) return std::nullopt;
   if (nanos < 0 || nanos > kNanosMax) return std::nullopt;
-  return Cat(
-      absl::FormatTime("%E4Y-%m-%dT%H:%M:%S", absl::FromUnixSeconds(seconds), absl::UTCTimeZone()),
-      FractionText(nanos), "Z");
+  return TimeText<pb::Timestamp>(seconds, nanos);
 }
 
 std::optional<std::string> DurationText(const Decoded& message) {
   const auto seconds = static_cast<int64_t>(message.Last(1).bits);
   const auto nanos = static_cast<int32_t>(message.Last(2).bits);
-  const bool is_negative = seconds < 0 || nanos < 0;
   if (seconds < -kDurationSecondsMax || seconds > kDurationSecondsMax) return std::nullopt;
   if (nanos < -kNanosMax || nanos > kNanosMax) return std::nullopt;
-  if (is_negative && (seconds > 0 || nanos > 0)) return std::nullopt;
-  return Cat(is_negative ? "-" : "", std::abs(seconds), FractionText(std::abs(nanos)), "s");
+  if ((seconds < 0 && nanos > 0) || (seconds > 0 && nanos < 0)) return std::nullopt;
+  return TimeText<pb::Duration>(seconds, nanos);
 }
 
 std::optional<std::string> FieldMaskText(const Decoded& message) {
-  std::string text;
-  for (const Value& value : message.Of(1)) {
-    const std::string_view path = value.bytes;
-    if (path.empty()) return std::nullopt;
-    if (!text.empty()) text.push_back(',');
-    for (size_t at = 0; at < path.size(); ++at) {
-      if (path[at] == ',' || absl::ascii_isupper(path[at])) return std::nullopt;
-      const bool starts_word = path[at] == '_';
-      if (starts_word && (++at == path.size() || !absl::ascii_islower(path[at]))) {
-        return std::nullopt;
-      }
-      text.push_back(starts_word ? absl::ascii_toupper(path[at]) : path[at]);
-    }
+  pb::FieldMask mask;
+  for (const Value& path : message.Of(1)) {
+    if (path.bytes.empty() || path.bytes.find(',') != std::string_view::npos) return std::nullopt;
+    mask.add_paths(std::string(path.bytes));
   }
+  std::string text;
+  if (!pb::util::FieldMaskUtil::ToJsonString(mask, &text)) return std::nullopt;
   return text;
 }
 

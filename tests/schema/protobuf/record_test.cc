@@ -202,15 +202,21 @@ TEST(ProtobufJson, WellKnownTypes) {
         R"({"time":{"seconds":"0","nanos":-1},"span":{"seconds":"1","nanos":-1}})",
         R"({"value":{"a":[null,1.5,"x",false,{}]},"mask":"plateId,towed.id"})",
         R"({"any":{},"value":null,"mask":{"paths":["Upper"]}})",
-        R"({"any":{"@type":"x/shop.Part.Screw","size":2}})",
+        R"({"time":"9999-12-31T23:59:59.999999999Z","span":"-315576000000.000120s","mask":""})",
+        R"({"time":{"seconds":"253402300800","nanos":0},"span":{"seconds":"-1","nanos":1}})",
+        R"({"mask":{"paths":["a,b"]}})", R"({"mask":{"paths":["","a"]}})",
+        R"({"mask":{"paths":["a_1"]}})", R"({"any":{"@type":"x/shop.Part.Screw","size":2}})",
         R"({"any":{"@type":"x/google.protobuf.Duration","value":"3s"}})",
         R"({"any":{"@type":"x/other.Type","value":"CAE="}})"}) {
     EXPECT_EQ(RoundTrip(Car(), json, "Known"), json);
   }
   EXPECT_EQ(RoundTrip(Car(), R"({"time":"1970-01-01T00:00:00+01:00"})", "Known"),
             R"({"time":"1969-12-31T23:00:00Z"})");
-  for (const char* json : {R"({"time":"infinite-future"})", R"({"span":"1"})", R"({"span":"--1s"})",
-                           R"({"any":{"size":2}})", R"({"any":{"@type":"x/Other","size":2}})"}) {
+  EXPECT_EQ(RoundTrip(Car(), R"({"mask":"plate_id"})", "Known"), R"({"mask":"plateId"})");
+  for (const char* json :
+       {R"({"time":"infinite-future"})", R"({"time":"0001-01-01T00:00:00+01:00"})",
+        R"({"span":"1"})", R"({"span":"--1s"})", R"({"any":{"size":2}})",
+        R"({"any":{"@type":"x/Other","size":2}})"}) {
     EXPECT_THAT(RoundTrip(Car(), json, "Known"), HasSubstr(" needs a"));
   }
   EXPECT_EQ(RoundTrip(*Parsed(Proto3("package google.protobuf; message Any {}")), "{}"), "{}");
