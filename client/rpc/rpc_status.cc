@@ -1,6 +1,5 @@
 #include "client/rpc/rpc_status.h"
 
-#include <algorithm>
 #include <map>
 #include <optional>
 
@@ -13,7 +12,6 @@ namespace catamaran::client::rpc {
 namespace {
 
 constexpr char kDomain[] = "catamaran";
-constexpr Duration kRetryDelayMax = std::chrono::minutes(1);  // limits a broker's influence
 
 template <class Map>
 ErrorMetadata MetadataOf(const Map& map) {
@@ -110,15 +108,6 @@ absl::Status FromProtoError(const v1::Error& error) {
     return MakeError(*reason, error.message(), MetadataOf(error.metadata()));
   }
   return absl::Status(CodeOf(error.code()), error.message());
-}
-
-Duration RetryDelayOf(const grpc::Status& status) {
-  auto info = FindDetail<google::rpc::RetryInfo>(status);
-  if (!info.has_value()) return Duration(0);
-  const int64_t seconds = std::clamp<int64_t>(info->retry_delay().seconds(), 0, 3600);
-  const int64_t nanos = std::clamp<int64_t>(info->retry_delay().nanos(), 0, 999'999'999);
-  return std::min<Duration>(kRetryDelayMax,
-                            std::chrono::seconds(seconds) + std::chrono::nanoseconds(nanos));
 }
 
 }  // namespace catamaran::client::rpc

@@ -27,7 +27,4 @@ inline constexpr char kTurnedAwayAdvice[] =
     "broker "
     "accepts the client's certificate.";
 
-// The pause before a retry that the broker requests. 0: none.
-Duration RetryDelayOf(const grpc::Status& status);
-
 }  // namespace catamaran::client::rpc

@@ -383,7 +383,6 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(const SurvivorReport& pick, Reports ot
   plan.pick = pick;
   const SurvivorReport& newest = MostComplete(all);
   plan.group = newest.membership;
-  plan.group_index = newest.membership_index;
   CATAMARAN_RETURN_IF_ERROR(CheckNobodyElectable(all));
   CATAMARAN_RETURN_IF_ERROR(CheckMembers(all, plan.group));
   CATAMARAN_RETURN_IF_ERROR(CheckPick(all, plan.group));

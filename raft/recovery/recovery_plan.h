@@ -50,7 +50,6 @@ struct RecoveryPlan {
   std::vector<OtherSurvivor> others;  // by node
   // The newest membership that any survivor knows.
   Membership group;
-  LogIndex group_index;
   std::vector<Member> missing_voters;    // voters of `group` without a report
   std::vector<Member> missing_learners;  // learners of `group` without a report; they are excluded
   // Whether the missing voters might have committed entries that no survivor has.

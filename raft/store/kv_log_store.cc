@@ -204,10 +204,8 @@ absl::Status KvLogStore::Write(const LogWrite& write) {
     DropEntries(*write.truncate_from, last.index + 1, &batch);
     last = {*log_.TermAt(*write.truncate_from - 1), *write.truncate_from - 1};
   }
-  size_t payload_bytes = 0;
   for (const Entry& entry : write.entries) {
     batch.Put(Family::kEntries, EntryKey(entry.index), SealEntry(entry));
-    payload_bytes += entry.payload.size();
     last = {entry.term, entry.index};
   }
   if (last != log_.last()) {
@@ -220,7 +218,6 @@ absl::Status KvLogStore::Write(const LogWrite& write) {
   if (write.truncate_from.has_value()) log_.TruncateFrom(*write.truncate_from);
   for (const Entry& entry : write.entries) log_.Append({entry.term, entry.index});
   stats_.entries += write.entries.size();
-  stats_.entry_bytes += payload_bytes;
   return absl::OkStatus();
 }
 

@@ -87,7 +87,6 @@ struct LogWrite {
 struct LogStoreStats {
   uint64_t writes = 0;   // synced writes of every kind
   uint64_t entries = 0;  // written
-  uint64_t entry_bytes = 0;
   uint64_t refused_full = 0;
   uint64_t resumes = 0;  // after the disk was full
 };

@@ -107,7 +107,6 @@ class ReplicaManager {
   // The time until produce requests will be rejected for that reason, at the current rate. nullopt:
   // not soon.
   std::optional<Duration> disk_full_in() const { return forecast_->FullIn(); }
-  std::shared_ptr<const SpaceBudget> space_budget() const { return space_; }
   std::shared_ptr<const Losses> losses() const { return losses_; }
   const std::vector<std::shared_ptr<ReplicaShard>>& shards() const { return shards_; }
 

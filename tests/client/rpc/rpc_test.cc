@@ -68,14 +68,13 @@ grpc::Status WithInfo(const std::string& reason, const std::string& domain) {
   return grpc::Status(grpc::StatusCode::OUT_OF_RANGE, "too low", details.SerializeAsString());
 }
 
-TEST(RpcStatus, TypedErrorsKeepReasonMetadataAndDelay) {
+TEST(RpcStatus, TypedErrorsKeepReasonAndMetadata) {
   const grpc::Status wire = WithInfo("OFFSET_OUT_OF_RANGE", "catamaran");
   const absl::Status status = FromGrpcStatus(wire, "a:1");
   EXPECT_EQ(ReasonOf(status), Reason::kOffsetOutOfRange);
   EXPECT_EQ(status.message(), "too low");
   ASSERT_TRUE(GetErrorDetail(status).has_value());
   EXPECT_EQ(GetErrorDetail(status)->metadata, (ErrorMetadata{{"log_start", "42"}}));
-  EXPECT_EQ(RetryDelayOf(wire), std::chrono::seconds(2));
 }
 
 TEST(RpcStatus, ACallThatTheServerDoesntHaveIsNotSupported) {
