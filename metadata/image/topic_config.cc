@@ -378,7 +378,6 @@ TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& confi
   TopicConfig config;
   config.segment_bytes = number("segment.bytes");
   config.segment_ms = number("segment.ms");
-  config.segment_jitter_ms = number("segment.jitter.ms");
   config.retention_bytes = std::max<int64_t>(number("retention.bytes"), -1);
   config.retention_ms = number("retention.ms");
   // With an entry for every small batch, the index would be too large for the checkpoint. With too
@@ -393,7 +392,6 @@ TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& confi
   config.delete_retention_ms = number("delete.retention.ms");
   config.min_compaction_lag_ms = number("min.compaction.lag.ms");
   config.max_compaction_lag_ms = number("max.compaction.lag.ms");
-  config.preallocate = text("preallocate") == "true";
   // A batch is stored in one segment and sent in one request, so the smallest limit applies.
   config.max_message_bytes =
       std::min({number("max.message.bytes"), config.segment_bytes, batch_limit});

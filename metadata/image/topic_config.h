@@ -47,7 +47,6 @@ struct TopicConfig {
   // Log.
   int64_t segment_bytes = 0;             // segment.bytes
   int64_t segment_ms = 0;                // segment.ms
-  int64_t segment_jitter_ms = 0;         // segment.jitter.ms
   int64_t retention_bytes = 0;           // retention.bytes, -1: any size
   int64_t retention_ms = 0;              // retention.ms, -1: any age
   int64_t index_interval_bytes = 0;      // index.interval.bytes
@@ -57,7 +56,6 @@ struct TopicConfig {
   int64_t delete_retention_ms = 0;       // delete.retention.ms
   int64_t min_compaction_lag_ms = 0;     // min.compaction.lag.ms
   int64_t max_compaction_lag_ms = 0;     // max.compaction.lag.ms
-  bool preallocate = false;              // preallocate
   // Produce.
   int64_t max_message_bytes = 0;         // max.message.bytes: a whole batch as sent
   int64_t batch_limit = 0;               // the cluster's, which bounds that (batch_limit.h)
