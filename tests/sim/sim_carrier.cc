@@ -60,7 +60,6 @@ class SimCarrier::CallLink : public std::enable_shared_from_this<SimCarrier::Cal
     calls_.emplace(id, CallState{method, timer, frames_received_, std::move(done)});
     outbox_.Send(connection_.get(), EncodeFrame({kind, method, id, timeout, request}));
   }
-  size_t calls() const { return calls_.size(); }
   void CancelTimers() {
     for (auto& [id, call] : calls_) carrier_->executor_->Cancel(call.timer);
   }
@@ -390,12 +389,6 @@ void SimCarrier::AnswerAppend(CorrelationId correlation, AppendAnswer answer) {
   executor_->Post([this, correlation, answer = std::move(answer)]() mutable {
     append_done_(correlation, std::move(answer));
   });
-}
-
-size_t SimCarrier::calls_in_flight() const {
-  size_t calls = 0;
-  for (const auto& [address, link] : call_links_) calls += link->calls();
-  return calls;
 }
 
 }  // namespace catamaran::sim

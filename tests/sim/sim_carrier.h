@@ -92,8 +92,6 @@ class SimCarrier {
     CallRaw(address, method, std::move(request), timeout, std::move(done), FrameKind::kForwarded);
   }
 
-  size_t calls_in_flight() const;
-
  private:
   class CallLink;
   class AppendLink;

@@ -60,7 +60,6 @@ class World {
   void SetTraceSink(std::function<void(std::string_view)> sink) { trace_sink_ = std::move(sink); }
   uint64_t trace_hash() const { return trace_hash_; }
   uint64_t events_run() const { return events_run_; }
-  size_t pending_events() const { return events_.size(); }
 
  private:
   struct Key {

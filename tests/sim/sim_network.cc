@@ -60,8 +60,6 @@ class SimNetwork::Hub : public MessageHub {
   }
   void BringUp(const std::string& host) { down_.erase(host); }
 
-  uint64_t messages_carried() const { return messages_carried_; }
-
  private:
   struct Held {
     Route route;
@@ -114,7 +112,6 @@ class SimNetwork::Hub : public MessageHub {
     std::string from = HostOf(route.from);
     std::string to = HostOf(route.to);
     if (down_.contains(from) || down_.contains(to)) return;
-    ++messages_carried_;
     Link& link = LinkOf(from, to);
     if (link.cut) {
       link.held.push_back({route, std::move(delivery)});
@@ -181,7 +178,6 @@ class SimNetwork::Hub : public MessageHub {
   std::map<uint64_t, Live> connections_;
   std::set<std::string> down_;
   std::optional<Hold> hold_;
-  uint64_t messages_carried_ = 0;
 };
 
 class SimNetwork::HostTransport : public Transport {
@@ -230,6 +226,5 @@ void SimNetwork::Break(const std::string& first, const std::string& second, SimB
 }
 void SimNetwork::TakeDown(const std::string& host) { hub_->TakeDown(host); }
 void SimNetwork::BringUp(const std::string& host) { hub_->BringUp(host); }
-uint64_t SimNetwork::messages_carried() const { return hub_->messages_carried(); }
 
 }  // namespace catamaran::sim

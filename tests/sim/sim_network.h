@@ -66,8 +66,6 @@ class SimNetwork {
   void TakeDown(const std::string& host);
   void BringUp(const std::string& host);
 
-  uint64_t messages_carried() const;
-
  private:
   class Hub;
   class HostTransport;

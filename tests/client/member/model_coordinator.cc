@@ -169,14 +169,4 @@ void ModelCoordinator::AddPartitions(const std::vector<GroupPartition>& partitio
   partitions_.insert(partitions_.end(), partitions.begin(), partitions.end());
 }
 
-void ModelCoordinator::RemovePartition(const GroupPartition& partition) {
-  partitions_.erase(std::remove(partitions_.begin(), partitions_.end(), partition),
-                    partitions_.end());
-}
-
-std::set<GroupPartition> ModelCoordinator::AssignedTo(const std::string& member) const {
-  auto it = members_.find(member);
-  return it == members_.end() ? Set() : it->second.assigned;
-}
-
 }  // namespace catamaran::client::core

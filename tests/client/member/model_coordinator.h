@@ -31,7 +31,6 @@ class ModelCoordinator {
   void Tick(MonotonicTime now);
   void Fence(const std::string& member);  // as an operator's change of positions does
   void AddPartitions(const std::vector<GroupPartition>& partitions);
-  void RemovePartition(const GroupPartition& partition);
 
   // Called before a position is stored.
   std::function<void(const PositionOfPartition& position)> on_store;
@@ -42,7 +41,6 @@ class ModelCoordinator {
   }
   size_t member_count() const { return members_.size(); }
   int heartbeats() const { return heartbeats_; }
-  std::set<GroupPartition> AssignedTo(const std::string& member) const;
 
  private:
   using Set = std::set<GroupPartition>;

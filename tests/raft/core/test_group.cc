@@ -341,7 +341,6 @@ void TestGroup::Pump(int node) {
     Output output = state.core->TakeOutput();
     if (output.empty() && !output.removed) break;
     Serve(node, std::move(output));
-    if (auto_persist_) Persist(node);
   }
 }
 

@@ -76,7 +76,6 @@ class TestGroup {
   // Lines of what was sent and decided since the last call.
   std::string TakeTranscript();
   std::string Status(int node);
-  void set_auto_persist(bool on) { auto_persist_ = on; }
   // Messages of a kind that `from` has in the queue.
   template <class Body>
   std::vector<Body> Sent(int from, int to = 0) {
@@ -102,7 +101,6 @@ class TestGroup {
   std::deque<Message> queue_;
   MonotonicTime now_;
   std::string transcript_;
-  bool auto_persist_ = false;
   RequestId next_request_ = 1;
 };
 

@@ -35,7 +35,6 @@ class Checker {
   void AfterEvent(Nanos now, Replica& replica, bool tick);
 
   LogIndex committed() const { return LogIndex(static_cast<int64_t>(committed_.size()) - 1); }
-  const Membership& committed_membership() const { return memberships_.back().second; }
   // Every membership that may still come into force somewhere.
   std::vector<const Membership*> AllMemberships() const;
   uint64_t leaders_elected() const { return leaders_.size(); }

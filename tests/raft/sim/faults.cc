@@ -89,7 +89,7 @@ void Group::BreakStreams(int node) {
 
 void Group::Boot(int node) {
   Replica& replica = At(node);
-  if (replica.up() || replica.stopped_for_good) return;
+  if (replica.up()) return;
   replica.Boot(now_);
   if (!result_.violation.empty()) return;
   checker_->OnBoot(now_, replica);
@@ -101,8 +101,7 @@ void Group::Boot(int node) {
 bool Group::Survives(const Membership& membership, std::optional<ReplicaId> without) const {
   return membership.voters.empty() || HasQuorum(membership, [&](const ReplicaId& voter) {
            const auto node = static_cast<size_t>(voter.node.value());
-           return voter != without && replicas_[node]->id() == voter &&
-                  !replicas_[node]->stopped_for_good;
+           return voter != without && replicas_[node]->id() == voter;
          });
 }
 

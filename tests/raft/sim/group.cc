@@ -281,7 +281,6 @@ RunResult Group::Run() {
   result_.rejected = history_.rejected;
   result_.unknown = history_.unknown;
   result_.reads = history_.reads;
-  result_.log_length = checker_->committed().value();
   return std::move(result_);
 }
 

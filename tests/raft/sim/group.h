@@ -29,7 +29,6 @@ struct RunResult {
   Nanos virtual_time = 0;
   uint64_t elections = 0;
   uint64_t committed = 0, rejected = 0, unknown = 0, reads = 0;
-  int64_t log_length = 0;
   Coverage coverage;
 };
 

@@ -105,7 +105,6 @@ class Replica {
   Nanos paused_until = 0;
   Nanos slow_until = 0;  // the disk
   int64_t drift_ppm = 0;
-  bool stopped_for_good = false;
 
  private:
   struct PendingOp {

@@ -88,7 +88,6 @@ class TransactionRig {
   bool has_producer_ids = true;
   // Otherwise an append fails, and the next coordinator is loaded.
   bool can_store = true;
-  bool failed_append_is_stored = false;
 
  private:
   void Store() {
@@ -96,7 +95,7 @@ class TransactionRig {
     core->CheckInvariants();
     const bool fails = !output.records.empty() && !std::exchange(can_store, true);
     for (TransactionLogRecord& record : output.records) {
-      if (!fails || failed_append_is_stored) log[record.key] = std::move(record.value);
+      if (!fails) log[record.key] = std::move(record.value);
     }
     for (auto& answer : output.answers) {
       answer(fails ? MakeError(Reason::kOutcomeUnknown, "It was replaced.") : absl::OkStatus());
