@@ -1833,8 +1833,7 @@ type ConsumeRequest_Open struct {
 	IsolationLevel IsolationLevel `protobuf:"varint,7,opt,name=isolation_level,json=isolationLevel,proto3,enum=catamaran.v1.IsolationLevel" json:"isolation_level,omitempty"`
 	// The credit. A limit that is 0 follows the client: it's what was acknowledged in the last
 	// second, from 1,000 to 1,000,000 records, and from 4 to 32 MiB. It stops to follow when a
-	// Credit message raises it. With automatic_acknowledge, and at older brokers, it stays at the
-	// lower end.
+	// Credit message raises it. With automatic_acknowledge, it stays at the lower end.
 	Credit *ConsumeRequest_Credit `protobuf:"bytes,8,opt,name=credit,proto3" json:"credit,omitempty"`
 	// Records count as processed as soon as they are sent (at-most-once delivery). The client
 	// doesn't acknowledge them.
@@ -1843,13 +1842,11 @@ type ConsumeRequest_Open struct {
 	// if its connection is broken for this long, or if it doesn't acknowledge the records of a
 	// revoked partition in this time.
 	SessionTimeoutMs int32 `protobuf:"varint,10,opt,name=session_timeout_ms,json=sessionTimeoutMs,proto3" json:"session_timeout_ms,omitempty"`
-	// Whether the broker sends Gap messages if records can no longer be read. Older brokers ignore
-	// this field.
+	// Whether the broker sends Gap messages if records can no longer be read.
 	ReportGaps bool `protobuf:"varint,11,opt,name=report_gaps,json=reportGaps,proto3" json:"report_gaps,omitempty"`
 	// The membership can be resumed on another stream, and lasts only while the client replies to
 	// `alive`. The first response then is `alive`, and the broker joins after the reply. If the
-	// member is fenced, the stream ends with FENCED_MEMBER_EPOCH: open it again. Older brokers
-	// ignore this field, and start with an assignment.
+	// member is fenced, the stream ends with FENCED_MEMBER_EPOCH: open it again.
 	Resumable bool `protobuf:"varint,12,opt,name=resumable,proto3" json:"resumable,omitempty"`
 	// With `resumable`: the last resume_token that this consumer has received. The new stream
 	// replaces the earlier one at once, on any broker. With another login, it's a new member.
@@ -1859,11 +1856,10 @@ type ConsumeRequest_Open struct {
 	Processed []*PartitionOffset `protobuf:"bytes,14,rep,name=processed,proto3" json:"processed,omitempty"`
 	// With `resumable`: if the broker sees that the stream was canceled or its connection closed,
 	// as when the client's process is killed, the member must resume within this many milliseconds.
-	// 1,000 up to the session timeout. 0: the session timeout. Older brokers ignore this field.
+	// 1,000 up to the session timeout. 0: the session timeout.
 	ResumeTimeoutMs int32 `protobuf:"varint,15,opt,name=resume_timeout_ms,json=resumeTimeoutMs,proto3" json:"resume_timeout_ms,omitempty"`
 	// The client decodes stored batches with these codecs, so the broker can send Records.batches,
-	// which is faster. A message can then be as large as a batch of the topic. Older brokers ignore
-	// this field.
+	// which is faster. A message can then be as large as a batch of the topic.
 	BatchCodecs   []Compression `protobuf:"varint,16,rep,packed,name=batch_codecs,json=batchCodecs,proto3,enum=catamaran.v1.Compression" json:"batch_codecs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -325,8 +325,7 @@ type CheckSourceResponse struct {
 	// How much disk the copy needs. Absent: the check has failed, or the source doesn't show its
 	// sizes, which needs Describe on that cluster.
 	Size *CopySize `protobuf:"bytes,5,opt,name=size,proto3" json:"size,omitempty"`
-	// Whether ReturnMirror would work after a promotion. Absent: the check has failed, or the brokers
-	// have an older version.
+	// Whether ReturnMirror would work after a promotion. Absent: the check has failed.
 	WayBack       *WayBackCheck `protobuf:"bytes,6,opt,name=way_back,json=wayBack,proto3" json:"way_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

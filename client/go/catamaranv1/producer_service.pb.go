@@ -521,7 +521,7 @@ type ProduceSessionResponse struct {
 	//	*ProduceSessionResponse_Alive_
 	//	*ProduceSessionResponse_End_
 	Notice isProduceSessionResponse_Notice `protobuf_oneof:"notice"`
-	// The cluster of the broker that answers. Set in the answer to `open`, except by older brokers.
+	// The cluster of the broker that answers. Set in the answer to `open`.
 	ClusterId string `protobuf:"bytes,10,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	// The id of that broker. Set together with cluster_id.
 	BrokerId int32 `protobuf:"varint,11,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
@@ -763,15 +763,14 @@ type ProduceSessionRequest_Open struct {
 	Compression Compression `protobuf:"varint,5,opt,name=compression,proto3,enum=catamaran.v1.Compression" json:"compression,omitempty"`
 	// Absent: a new session with a new producer id.
 	Resume *ProduceSessionResume `protobuf:"bytes,6,opt,name=resume,proto3" json:"resume,omitempty"`
-	// The broker also sends responses with `alive` and `end`, which answer no message. Older
-	// brokers ignore this field: their answer to `open` has no alive_interval_ms.
+	// The broker also sends responses with `alive` and `end`, which answer no message.
 	Notices bool `protobuf:"varint,7,opt,name=notices,proto3" json:"notices,omitempty"`
 	// Only the answers for one partition keep their order. So a partition that waits for its
 	// replicas holds back no other one that this broker leads. Needs `notices`, and every message
 	// must name its partition. On a resumed stream, number the messages without an answer anew,
-	// from the next_message_id in the answer to `open`. Older brokers ignore this field.
+	// from the next_message_id in the answer to `open`.
 	Unordered bool `protobuf:"varint,8,opt,name=unordered,proto3" json:"unordered,omitempty"`
-	// Responses have `layout`. Older brokers ignore this field.
+	// Responses have `layout`.
 	ReportLayout  bool `protobuf:"varint,9,opt,name=report_layout,json=reportLayout,proto3" json:"report_layout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1513,8 +1513,8 @@ type CreateQueueRequest struct {
 	// 1 to 100 topics that exist. They become its setting share.topics.
 	Topics []string `protobuf:"bytes,2,rep,name=topics,proto3" json:"topics,omitempty"`
 	// Its settings. Unless they are set here or were set before, it reads committed records from the
-	// earliest on, has a backoff, and writes whole dead letters to the topic dlq.NAME. From feature
-	// level 23 on, it also has share.times=headers, and from level 25 on share.dead.records=keep. Set
+	// earliest on, has a backoff, and writes whole dead letters to the topic dlq.NAME. It also has
+	// share.times=headers, and from feature level 25 on share.dead.records=keep. Set
 	// errors.deadletterqueue.topic.name to "" for no dead letters.
 	Configs map[string]string `protobuf:"bytes,3,rep,name=configs,proto3" json:"configs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Only checks the request.

@@ -70,8 +70,7 @@ type QueueServiceClient interface {
 	// letters stay in their topic. UNKNOWN_QUEUE.
 	RedriveQueue(ctx context.Context, in *RedriveQueueRequest, opts ...grpc.CallOption) (*RedriveQueueResponse, error)
 	// Gives dead records up: they no longer count as dead, and can't be redriven. They stay in their
-	// topic, and their dead letters in theirs. UNKNOWN_QUEUE; UNSUPPORTED_VERSION below feature
-	// level 19.
+	// topic, and their dead letters in theirs. UNKNOWN_QUEUE.
 	DiscardDeadRecords(ctx context.Context, in *DiscardDeadRecordsRequest, opts ...grpc.CallOption) (*DiscardDeadRecordsResponse, error)
 }
 
@@ -223,8 +222,7 @@ type QueueServiceServer interface {
 	// letters stay in their topic. UNKNOWN_QUEUE.
 	RedriveQueue(context.Context, *RedriveQueueRequest) (*RedriveQueueResponse, error)
 	// Gives dead records up: they no longer count as dead, and can't be redriven. They stay in their
-	// topic, and their dead letters in theirs. UNKNOWN_QUEUE; UNSUPPORTED_VERSION below feature
-	// level 19.
+	// topic, and their dead letters in theirs. UNKNOWN_QUEUE.
 	DiscardDeadRecords(context.Context, *DiscardDeadRecordsRequest) (*DiscardDeadRecordsResponse, error)
 	mustEmbedUnimplementedQueueServiceServer()
 }

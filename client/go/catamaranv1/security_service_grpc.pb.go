@@ -40,8 +40,8 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Any broker serves every call. The metadata quorum stores users, ACLs and quotas from feature
-// level 6 on; below it, changes fail with UNSUPPORTED_VERSION. A change can be repeated safely.
+// Any broker serves every call. The metadata quorum stores users, ACLs and quotas. A change can be
+// repeated safely.
 //
 // Each call of each service says who makes it: by the client's certificate, or in the metadata
 // "authorization", as "Basic BASE64(NAME:PASSWORD)" or "Bearer TOKEN". Both need TLS. A token is
@@ -221,8 +221,8 @@ func (c *securityServiceClient) ListBudgets(ctx context.Context, in *ListBudgets
 // All implementations must embed UnimplementedSecurityServiceServer
 // for forward compatibility.
 //
-// Any broker serves every call. The metadata quorum stores users, ACLs and quotas from feature
-// level 6 on; below it, changes fail with UNSUPPORTED_VERSION. A change can be repeated safely.
+// Any broker serves every call. The metadata quorum stores users, ACLs and quotas. A change can be
+// repeated safely.
 //
 // Each call of each service says who makes it: by the client's certificate, or in the metadata
 // "authorization", as "Basic BASE64(NAME:PASSWORD)" or "Bearer TOKEN". Both need TLS. A token is
