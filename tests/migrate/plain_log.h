@@ -98,6 +98,15 @@ inline std::string PlainFrame(std::string_view name, const std::string& sealed,
   return storage::EncodeFrame(storage::FileKind::kLogCheckpoint, body);
 }
 
+inline void AppendBindEntry(const BatchHeader& batch, std::string* binds,
+                            const TopicPartitionId& owner = storage::TestPartition()) {
+  AppendBigEndian<int64_t>(binds, batch.base_offset.value());
+  AppendBigEndian<int32_t>(binds, batch.leader_epoch.value());
+  AppendBigEndian<uint32_t>(
+      binds, storage::BindingOf(owner, batch.base_offset, batch.leader_epoch, batch.crc));
+  AppendBigEndian<int64_t>(binds, batch.base_offset.value());
+}
+
 // Takes the seals from the batches below `end`, and gives them bind entries.
 inline void UnsealSegment(FileSystem& fs, const storage::SegmentName& name, Offset end,
                           const TopicPartitionId& owner = storage::TestPartition()) {
@@ -109,11 +118,7 @@ inline void UnsealSegment(FileSystem& fs, const storage::SegmentName& name, Offs
     const BatchHeader batch = storage::ParseStoredHeader(key, {name, at}, log.substr(at))->header;
     if (batch.base_offset >= end) break;
     storage::UnsealBatch(batch, &log[at]);
-    AppendBigEndian<int64_t>(&binds, batch.base_offset.value());
-    AppendBigEndian<int32_t>(&binds, batch.leader_epoch.value());
-    AppendBigEndian<uint32_t>(
-        &binds, storage::BindingOf(owner, batch.base_offset, batch.leader_epoch, batch.crc));
-    AppendBigEndian<int64_t>(&binds, batch.base_offset.value());
+    AppendBindEntry(batch, &binds, owner);
     at += batch.size_bytes();
   }
   if (binds.empty()) return;
