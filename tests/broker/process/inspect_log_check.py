@@ -158,6 +158,18 @@ class InspectLog(unittest.TestCase):
                 is_unproven = topic == "unbound" and not (self.log / "history").exists()  # a sealed batch proves itself
                 self.expect(range(start, 12), "unproven" if is_unproven else "^", code=code)
 
+    def test_aside_read_prints_no_deleted_records_of_an_old_log(self) -> None:
+        plain, sealed = (shutil.copytree(self.unpack(RELEASES / f"{version}-crashed.tar.xz") / "trimmed-0",
+                                         self.directory / version) for version in ("0.4.0", "0.5.0"))
+        # It now counts as unconverted, and only a sealed file has its log start offset.
+        (sealed / "history").unlink()
+        (sealed / f"{3:020}.bind").touch()
+        for log in (plain, sealed):
+            self.log = log
+            for given, first in (([], 5), (["4"], 5), (["7"], 7)):
+                printed = brokers.json_lines(self.inspect(*given, command="aside read").stdout)
+                self.assertEqual([each["offset"] for each in printed], list(range(first, 12)), (log, given))
+
     def test_transactions(self) -> None:
         def values(code: int) -> list[str]:
             done = self.inspect("--records=json", code=code)

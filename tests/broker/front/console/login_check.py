@@ -77,6 +77,19 @@ class Logins(unittest.TestCase):
         web.ask("/api/session/logout", {})
         self.assertEqual(web.ask("/api/topics/cars/records").status, 401)
 
+    def test_a_broker_that_is_starting_removes_the_cookies_but_revokes_nothing(self) -> None:
+        broker = brokers.Broker(*self.broker.flags, node=2, console=True)
+        self.addCleanup(broker.close)
+        self.addCleanup(broker.kill)
+        broker.spawn(f"--cluster.seeds={broker.reserve_address()}", f"--audit.file={broker.directory}/audit")
+        brokers.wait_for(broker.tail, lambda: "console_listening" in broker.log())
+        web = Web(broker)
+        self.assertEqual(web.ask("/api/session/login", {"user": "admin", "password": PASSWORD}).status, 200)
+        answer = web.ask("/api/session/logout", {})
+        self.assertEqual(answer.json().get("reason"), "LEADER_UNKNOWN")
+        self.assertIn(b"The broker is starting", answer.body)
+        self.assertEqual(set(web.cookies.values()), {""})
+
     def test_a_table_needs_the_rights_and_has_the_quotas_of_its_calls(self) -> None:
         self.admin.call("TopicService/CreateTopic", name="locks", partition_count=1, configs={
             "table": "write", "cleanup.policy": "compact", "min.compaction.lag.ms": "120000"})
