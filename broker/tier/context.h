@@ -46,12 +46,23 @@ template <class Value>
 using Result = absl::AnyInvocable<void(absl::StatusOr<Value>)>;
 using Done = absl::AnyInvocable<void(absl::Status)>;
 
+// A history has at most so many objects, so a higher number in a name suggests version 0.4.0.
+inline constexpr uint32_t kObjectNumberMax = (1 << 24) - 1;
+
+inline uint32_t DrawHistory(Random* random) {
+  return static_cast<uint32_t>(1 + random->Below(UINT32_MAX));
+}
+
 // The seams, the options and the lifetime that the tier of one broker shares with its parts, and
 // with the restores. The Tier owns it. After Stop(), nothing that was bound to `life` runs.
 struct TierContext : TierSeams {
   MonotonicTime Now() const { return clock->Now(); }
   uint64_t NewName() { return 1 + random.Below(UINT64_MAX); }
   ObjectName NameObject(Offset base, Offset end, LeaderEpoch epoch) {
+    if (objects_named == kObjectNumberMax) {
+      history = DrawHistory(&random);
+      objects_named = 0;
+    }
     return {base, end, epoch, uint64_t{history} << 32 | ++objects_named};
   }
   void Stop() {
@@ -67,8 +78,8 @@ struct TierContext : TierSeams {
 
   const TierOptions options;
   Random random;
-  const uint32_t history = static_cast<uint32_t>(1 + random.Below(UINT32_MAX));  // histories.h
-  uint32_t objects_named = 0;
+  uint32_t history = DrawHistory(&random);  // histories.h
+  uint32_t objects_named = 0;               // in that history. Invariant: <= kObjectNumberMax
   Lifeline life{executor, clock};
   bool is_running = true;
   FailedUploads failed_uploads;  // of Bucket::Store. A repair ends a pause

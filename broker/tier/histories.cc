@@ -12,12 +12,24 @@
 namespace catamaran::broker::tier {
 namespace {
 
-// The low 32 bits of a name are random in version 0.4.0. Later versions count a broker's objects
-// there, from its start (TierContext::NameObject).
-constexpr uint32_t kOldNumberMin = 1 << 24;
-
-bool HasOldName(const ObjectName& name) {
-  return static_cast<uint32_t>(name.random) >= kOldNumberMin;
+// The histories that version 0.4.0 might have written. Each has one object, whose number is random
+// and so almost always above kObjectNumberMax. That version's objects precede all others, so those
+// with a high number also reveal the rest: they begin no later than the last of these ends.
+std::set<uint32_t> FindOldHistories(const StoredObjects& objects) {
+  std::map<uint32_t, size_t> counts;
+  for (const StoredObject& each : objects) ++counts[each.name.history()];
+  Offset old_end(-1);
+  for (const StoredObject& each : objects) {
+    const bool has_high_number = static_cast<uint32_t>(each.name.random) > kObjectNumberMax;
+    if (has_high_number && counts[each.name.history()] == 1)
+      old_end = std::max(old_end, each.name.end);
+  }
+  std::set<uint32_t> old;
+  for (const StoredObject& each : objects) {
+    if (each.name.base <= old_end && counts[each.name.history()] == 1)
+      old.insert(each.name.history());
+  }
+  return old;
 }
 
 // `earlier` sorts before `later`, or is null.
@@ -71,11 +83,12 @@ bool HaveRivals(const StoredObjects& objects) {
 }
 
 bool HaveOldRivals(const StoredObjects& objects) {
+  const std::set<uint32_t> old = FindOldHistories(objects);
   const ObjectName* furthest = nullptr;
   const ObjectName* furthest_old = nullptr;
   for (const StoredObject& each : objects) {
     const ObjectName& name = each.name;
-    const bool is_old = HasOldName(name);
+    const bool is_old = old.contains(name.history());
     if (AreRivals(is_old ? furthest : furthest_old, name)) return true;
     if (furthest == nullptr || name.end > furthest->end) furthest = &name;
     if (is_old && (furthest_old == nullptr || name.end > furthest_old->end)) furthest_old = &name;

@@ -289,7 +289,7 @@ class TierOldObjectsTest : public TierHistoriesTest {
 
     broker::tier::ObjectWriter writer;
     const std::vector<Row> chunks = {writer.AddChunk(base, read, end, {began_, began_}).value()};
-    // Without that bit, one name in 256 would pass for a later version's.
+    // Without that bit, one number in 256 would be low, like those of later versions.
     const broker::tier::ObjectName name{base, end, epoch, NewName() | uint64_t{1} << 24};
     writer.SetName(name);
     leaves->push_back(writer.AddLeaf(chunks));
@@ -390,13 +390,14 @@ TEST_F(TierOldMetadataTest, ARepairTakesNoObjectByItselfWhereOthersHaveRivals) {
 TEST_F(TierOldMetadataTest, ARepairTakesOldObjectsWhereOnlyNewOnesHaveRivals) {
   WriteOld(2);
   Set({{"local.retention.ms", "-2"}, {"local.retention.bytes", "-2"}});
+  WriteAndWait(20);  // the first upload after the old ones can pass for one of them
   WriteWithOrphans();
   Restart();
   WriteAndWait(20);
   CommitWithoutRuns(State());
   checker_.Destroy(Keys().back());
   EXPECT_EQ(Repair(false), "");
-  EXPECT_EQ(ReadFrom(0), "0-79");
+  EXPECT_EQ(ReadFrom(0), "0-99");
 }
 
 // The folder of a lost cluster of version 0.4.0. Its catalogs have neither runs nor a confirmation.

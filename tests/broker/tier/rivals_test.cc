@@ -1,0 +1,51 @@
+// What follows from objects of two leaders with a common offset.
+#include <gtest/gtest.h>
+
+#include "broker/tier/histories.h"
+
+namespace catamaran::broker::tier {
+namespace {
+
+constexpr uint32_t kHighNumber = 0x9abcdef0;
+
+StoredObject Listed(int64_t base, int64_t end, int32_t epoch, uint32_t history, uint32_t number) {
+  const ObjectName name{Offset(base), Offset(end), LeaderEpoch(epoch),
+                        uint64_t{history} << 32 | number};
+  return {name};
+}
+
+TEST(TierRivalsTest, ABrokerBeginsAnotherHistoryBeforeItsNamesLookOld) {
+  TierContext context{TierSeams(), TierOptions(), Random(uint64_t{1})};
+  context.objects_named = kObjectNumberMax - 1;
+  const ObjectName last = context.NameObject(Offset(0), Offset(20), LeaderEpoch(1));
+  const ObjectName orphan = context.NameObject(Offset(20), Offset(40), LeaderEpoch(1));
+  EXPECT_EQ(static_cast<uint32_t>(last.random), kObjectNumberMax);
+  EXPECT_EQ(static_cast<uint32_t>(orphan.random), 1u);
+  EXPECT_NE(orphan.history(), last.history());
+  EXPECT_FALSE(HaveOldRivals({StoredObject{orphan}, Listed(20, 40, 2, 7, 1)}));
+}
+
+// Version 0.5.0 counts past kObjectNumberMax.
+TEST(TierRivalsTest, AHistoryOfSeveralObjectsIsNotOld) {
+  const StoredObjects objects = {Listed(0, 20, 1, 5, kHighNumber),
+                                 Listed(20, 40, 1, 5, kHighNumber + 1), Listed(20, 40, 2, 6, 1)};
+  EXPECT_TRUE(HaveRivals(objects));
+  EXPECT_FALSE(HaveOldRivals(objects));
+}
+
+TEST(TierRivalsTest, ALoneObjectWithAHighNumberIsOld) {
+  EXPECT_TRUE(HaveOldRivals({Listed(0, 20, 1, 5, kHighNumber), Listed(0, 20, 2, 6, 1)}));
+}
+
+TEST(TierRivalsTest, ALoneObjectWithALowNumberIsOldIfItFollowsAnOldOne) {
+  EXPECT_TRUE(HaveOldRivals({Listed(0, 20, 1, 4, kHighNumber), Listed(20, 40, 1, 5, 77),
+                             Listed(20, 40, 2, 6, 1), Listed(40, 60, 2, 6, 2)}));
+}
+
+TEST(TierRivalsTest, LoneObjectsAfterANewOneAreNotOld) {
+  EXPECT_FALSE(HaveOldRivals({Listed(0, 20, 1, 4, kHighNumber), Listed(20, 40, 2, 5, 1),
+                              Listed(40, 60, 3, 6, 1), Listed(40, 60, 4, 7, 1)}));
+}
+
+}  // namespace
+}  // namespace catamaran::broker::tier
