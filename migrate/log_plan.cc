@@ -193,25 +193,30 @@ class LogPlanner {
   // ---- the small files ----
 
   absl::Status ReadCheckpoints() {
+    CATAMARAN_ASSIGN_OR_RETURN(std::string start_file, Read(storage::kLogStartFile));
+    if (std::string unsealed = storage::UnsealFrame(key_, start_file); !unsealed.empty())
+      start_file = std::move(unsealed);
+    const Offset start = storage::DecodeLogStart(start_file).value_or(Offset(0));
     for (std::string_view name : storage::kCheckpointFiles) {
       CATAMARAN_ASSIGN_OR_RETURN(const std::string file, Read(name));
       const std::string unsealed = storage::UnsealFrame(key_, file);
       const bool is_plain = unsealed.empty();
       absl::StatusOr<LogCheckpoint> found =
           storage::DecodeLogCheckpoint(is_plain ? file : unsealed);
-      if (found.ok() && (is_plain ? MightBeOwn(*found) : AdoptKey(found->key)))
+      if (found.ok() && (is_plain ? MightBeOwn(*found, start) : AdoptKey(found->key)))
         checkpoints_.push_back({name, *std::move(found), is_plain});
     }
     return absl::OkStatus();
   }
 
-  bool MightBeOwn(const LogCheckpoint& plain) const {
+  // A plain checkpoint doesn't say whose it is, and a former topic's must not move the log's start.
+  bool MightBeOwn(const LogCheckpoint& plain, Offset log_start) const {
     if (plan_.has_history)
       return plain.end <= key_.sealed_from && StartOf(plain) <= plan_.history.plain_start;
     const auto& rows = plain.segments;
     const bool is_bound = !rows.empty() && SizeOf(rows.back().name(), kBindSuffix) >=
                                                rows.back().batches * kBindEntryBytes;
-    return !is_nameless_ && (is_bound || !HasLostHistory());
+    return !is_nameless_ && ((is_bound && StartOf(plain) <= log_start) || !HasLostHistory());
   }
 
   absl::Status ReadLogStart() {

@@ -182,5 +182,17 @@ TEST_F(LogPlanTest, SealsRefuteAFormerTopicsLogStart) {
   EXPECT_THAT(Plan().frames, IsEmpty());
 }
 
+TEST_F(LogPlanTest, SealsRefuteAPlainCheckpointThatWouldMoveTheLogStart) {
+  WriteSample(fs_, /*closes=*/false);
+  const std::string checkpoint = PathOf("checkpoint");
+  Put(fs_, checkpoint, PlainFrame("checkpoint", Content(fs_, checkpoint)));
+  ASSERT_TRUE(fs_.Remove(PathOf("history")).ok());
+  for (const std::string& path : FilesOf(fs_, storage::kLogSuffix))
+    Put(fs_, Cat(path.substr(0, path.rfind('.')), kBindSuffix), std::string(1024, '\0'));
+  EXPECT_TRUE(Plan().frames.contains("checkpoint"));
+  ASSERT_TRUE(fs_.Remove(PathOf("log-start")).ok());
+  EXPECT_THAT(Plan().frames, IsEmpty());
+}
+
 }  // namespace
 }  // namespace catamaran::migrate
