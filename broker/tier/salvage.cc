@@ -168,7 +168,19 @@ const StoredObject* Salvage::Choose(const StoredObjects& unproven) const {
   const bool is_disputed =
       HaveRivals(unproven) ||
       absl::c_any_of(unproven, [this](const auto& each) { return IsRefuted(each.name); });
-  return is_disputed ? nullptr : &unproven.back();
+  if (!is_disputed) return &unproven.back();
+  return next_ < trust_.deleted_below ? NewestUnrefuted(unproven) : nullptr;
+}
+
+// An orphan has only committed records, but an election can have replaced them. So the epoch counts
+// first, as it does for the head of a restore. The object's manifest then names the earlier ones.
+const StoredObject* Salvage::NewestUnrefuted(const StoredObjects& unproven) const {
+  const StoredObject* newest = nullptr;
+  for (const StoredObject& each : unproven) {
+    if (!IsRefuted(each.name) && (newest == nullptr || each.name.epoch >= newest->name.epoch))
+      newest = &each;
+  }
+  return newest;
 }
 
 StoredObject Salvage::Try(const StoredObject& object, Offset limit) {

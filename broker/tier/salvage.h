@@ -14,10 +14,13 @@ namespace catamaran::broker::tier {
 // Which objects can stand in for lost ones.
 struct Trust {
   std::vector<metadata::TierRun> runs;  // that the metadata has committed
-  // Objects without a proof count only below this offset, and only in these two cases.
+  // Objects without a proof count only below this offset, and only in these cases.
   Offset unproven_below{0};
   // From this offset on, if nothing suggests that a second history has their offsets.
   std::optional<Offset> unrivaled_from;
+  // Also with rivals, if they are below this offset. The manifest and the runs have dropped these
+  // deleted records, so nothing can prove them. Without a fork, a rival is an orphan or a repair's.
+  Offset deleted_below{0};
   std::vector<uint32_t> chosen;  // if a person has named their history
 };
 
@@ -87,6 +90,7 @@ class Salvage {
   const StoredObject* FindBefore(Offset to, const IsWanted& is_wanted);
   bool IsRefuted(const ObjectName& object) const;
   const StoredObject* Choose(const StoredObjects& unproven) const;
+  const StoredObject* NewestUnrefuted(const StoredObjects& unproven) const;
   StoredObject Try(const StoredObject& object, Offset limit);
   Row LostRow() const;
 

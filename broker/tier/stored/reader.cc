@@ -49,7 +49,8 @@ StoredReader::StoredReader(Bucket bucket, TopicPartitionId partition, const Rest
       salvage_({source.head}, from,
                {.runs = source.runs.value_or(std::vector<metadata::TierRun>()),
                 .unproven_below = source.head.end,
-                .unrivaled_from = source.runs ? std::nullopt : std::optional(Offset(0))}) {}
+                .unrivaled_from = source.runs ? std::nullopt : std::optional(Offset(0)),
+                .deleted_below = source.head.base}) {}
 
 void StoredReader::Read(Result<Stretch> done) {
   done_ = std::move(done);

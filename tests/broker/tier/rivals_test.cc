@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/tier/histories.h"
+#include "broker/tier/salvage.h"
 
 namespace catamaran::broker::tier {
 namespace {
@@ -45,6 +46,31 @@ TEST(TierRivalsTest, ALoneObjectWithALowNumberIsOldIfItFollowsAnOldOne) {
 TEST(TierRivalsTest, LoneObjectsAfterANewOneAreNotOld) {
   EXPECT_FALSE(HaveOldRivals({Listed(0, 20, 1, 4, kHighNumber), Listed(20, 40, 2, 5, 1),
                               Listed(40, 60, 3, 6, 1), Listed(40, 60, 4, 7, 1)}));
+}
+
+// The history that stands in for the offsets 0 to 39, which the head lacks. 0: none does.
+uint32_t StandInForDeleted(StoredObjects objects, const Trust& trust) {
+  objects.push_back(Listed(40, 60, 4, 9, 1));
+  const std::vector<Row> rows = {
+      Row{.height = 2, .base = Offset(40), .end = Offset(60), .object = objects.back().name}};
+  Salvage salvage(rows, Offset(0), trust);
+  salvage.SetObjects(std::move(objects));
+  if (salvage.Front() == nullptr) return 0;
+  const auto replacement = salvage.Replace();
+  const auto* const object = std::get_if<StoredObject>(&replacement);
+  return object == nullptr ? 0 : object->name.history();
+}
+
+TEST(TierRivalsTest, TheLatestLeaderStandsInForDeletedRecordsUnlessAForkIsKnown) {
+  // The head's object contradicts the last one.
+  const StoredObjects objects = {Listed(0, 20, 1, 5, 1), Listed(20, 30, 2, 6, 1),
+                                 Listed(20, 40, 1, 5, 2), Listed(20, 50, 3, 7, 1)};
+  Trust trust{.unproven_below = Offset(60), .unrivaled_from = Offset(0)};
+  EXPECT_EQ(StandInForDeleted(objects, trust), 0u) << "the records aren't deleted";
+  trust.deleted_below = Offset(40);
+  EXPECT_EQ(StandInForDeleted(objects, trust), 6u) << "an orphan hides deleted records";
+  trust.unrivaled_from.reset();
+  EXPECT_EQ(StandInForDeleted(objects, trust), 0u) << "a fork is known";
 }
 
 }  // namespace

@@ -251,6 +251,21 @@ TEST_F(TierHistoriesTest, RecordsThatTheEndOfTieringHasDeletedComeBack) {
   EXPECT_EQ(ReadFrom(0), "0-99");
 }
 
+// Neither the head nor a run names the two leaders that have uploaded the deleted records.
+TEST_F(TierHistoriesTest, AnOrphanAmongDeletedRecordsIsNoLoss) {
+  WriteAndWait(20);
+  WriteWithOrphans();
+  Restart();
+  WriteAndWait(20);
+  DeleteBefore(40);
+  WriteAndWait(20);  // its manifest lacks the deleted records
+  ASSERT_EQ(broker::tier::DecodeRow(State().manifest).value().base, Offset(40));
+  v1::RestoreTopicRequest request;
+  request.set_include_deleted(true);
+  ASSERT_EQ(RestoreAsSaved(request).status(), absl::OkStatus());
+  EXPECT_EQ(ReadFrom(0), "0-79");
+}
+
 // The parameter is the log start offset. At 20, no run proves the first object. At 60, there are no
 // runs, and the restore must find the head.
 class TierOrphansTest : public TierHistoriesTest, public testing::WithParamInterface<int> {};
