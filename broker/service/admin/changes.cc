@@ -17,7 +17,6 @@
 #include "metadata/image/open_names.h"
 #include "metadata/image/queue_author.h"
 #include "metadata/image/table_rules.h"
-#include "metadata/image/topic_places.h"
 
 namespace catamaran::broker {
 namespace {

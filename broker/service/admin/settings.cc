@@ -11,7 +11,6 @@
 #include "metadata/image/batch_limit.h"
 #include "metadata/image/config_notes.h"
 #include "metadata/image/group_config.h"
-#include "metadata/image/topic_places.h"
 
 namespace catamaran::broker {
 namespace {

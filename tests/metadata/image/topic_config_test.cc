@@ -5,7 +5,6 @@
 #include "base/edit_distance.h"
 #include "base/error.h"
 #include "gtest/gtest.h"
-#include "metadata/image/kafka_settings.h"
 #include "metadata/image/nearest_name.h"
 
 namespace catamaran::metadata {

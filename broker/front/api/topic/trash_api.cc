@@ -16,7 +16,6 @@
 #include "broker/service/admin/changes.h"
 #include "broker/service/groups.h"
 #include "metadata/image/dynamic_config.h"
-#include "metadata/image/topic_places.h"
 
 namespace catamaran::broker {
 namespace {

@@ -19,7 +19,6 @@
 #include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
 #include "metadata/image/partition_rules.h"
-#include "metadata/image/topic_places.h"
 #include "metadata/service/metadata_service.h"
 
 namespace catamaran::broker::kafka {
