@@ -52,6 +52,7 @@ class Descriptor {
   }
   int get() const { return fd_; }
   bool valid() const { return fd_ >= 0; }
+  int Release() { return std::exchange(fd_, -1); }
 
  private:
   int fd_;
@@ -336,14 +337,9 @@ class PosixFileSystem : public FileSystem {
 
   absl::StatusOr<std::vector<FileInfo>> List(const std::string& directory) override {
     CATAMARAN_ASSIGN_OR_RETURN(Descriptor fd, OpenDirectory(directory));
-    int copy = ::fcntl(fd.get(), F_DUPFD_CLOEXEC, 0);  // fdopendir takes ownership of it
-    if (copy < 0) return ErrnoError("list", directory, errno);
-    std::unique_ptr<DIR, int (*)(DIR*)> stream(::fdopendir(copy), &::closedir);
-    if (stream == nullptr) {
-      int error = errno;
-      ::close(copy);
-      return ErrnoError("list", directory, error);
-    }
+    std::unique_ptr<DIR, int (*)(DIR*)> stream(::fdopendir(fd.get()), &::closedir);
+    if (stream == nullptr) return ErrnoError("list", directory, errno);
+    const int listed = fd.Release();  // the stream owns it
     std::vector<FileInfo> infos;
     for (;;) {
       errno = 0;
@@ -352,8 +348,13 @@ class PosixFileSystem : public FileSystem {
       if (entry == nullptr) break;
       std::string name = entry->d_name;
       if (name == "." || name == "..") continue;
+      // A directory has no size to ask for, and a data directory has thousands of them.
+      if (entry->d_type == DT_DIR) {
+        infos.push_back({std::move(name), /*is_directory=*/true, 0});
+        continue;
+      }
       struct stat info {};
-      if (::fstatat(fd.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
+      if (::fstatat(listed, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
         if (errno == ENOENT) continue;  // removed meanwhile
         return ErrnoError("read the attributes of", directory + "/" + name, errno);
       }
