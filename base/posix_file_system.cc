@@ -464,16 +464,17 @@ class PosixFileSystem : public FileSystem {
     return ErrnoError(operation, path, error == EEXIST ? ENOTEMPTY : error);
   }
 
-  // Opens the directory at a valid path or, for "", the root.
-  absl::StatusOr<Descriptor> OpenDirectory(const std::string& path) {
+  // Opens the directory at a valid path or, for "", the root. O_PATH is quicker, and is enough to
+  // reach the names in it.
+  absl::StatusOr<Descriptor> OpenDirectory(const std::string& path, int access = O_RDONLY) {
     if (!path.empty()) CATAMARAN_RETURN_IF_ERROR(ValidatePath(path));
-    constexpr int kFlags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
+    const int flags = access | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
     Descriptor fd;
     for (size_t at = 0; at == 0 || (fd.valid() && at < path.size());) {
       const size_t slash = std::min(path.find('/', at), path.size());
       const std::string name = path.empty() ? "." : path.substr(at, slash - at);
       const int parent = at == 0 ? root_.get() : fd.get();
-      fd = Descriptor(Retrying([&] { return ::openat(parent, name.c_str(), kFlags); }));
+      fd = Descriptor(Retrying([&] { return ::openat(parent, name.c_str(), flags); }));
       at = slash + 1;
     }
     if (!fd.valid()) return ErrnoError("open the directory", path, errno);
@@ -486,7 +487,7 @@ class PosixFileSystem : public FileSystem {
   absl::StatusOr<Place> FindPlace(const std::string& path) {
     CATAMARAN_RETURN_IF_ERROR(ValidatePath(path));
     const std::string parent = ParentDirectory(path);
-    absl::StatusOr<Descriptor> directory = OpenDirectory(parent);
+    absl::StatusOr<Descriptor> directory = OpenDirectory(parent, O_PATH);
     if (ReasonOf(directory.status()) == Reason::kLimitExceeded) {
       CATAMARAN_RETURN_IF_ERROR(CheckDirectories(parent));
       return Place{root_.get(), Descriptor(-1), path};
