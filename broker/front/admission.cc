@@ -39,8 +39,9 @@ absl::Status Admission::CheckOpen() const {
   }
   return MakeError(
       Reason::kLeaderUnknown,
-      "The broker is starting and hasn't loaded the cluster metadata yet. Retry after a short "
-      "pause. 'catamaran quorum status --stale' shows what the broker is waiting for.");
+      "The broker is starting, and serves no clients yet. Retry after a short pause. Its /readyz "
+      "and its log say what it's waiting for, and 'catamaran quorum status --stale' shows its "
+      "quorum.");
 }
 
 absl::Status Admission::CheckSize(const RequestSize& size) const {

@@ -47,8 +47,8 @@ std::string AdviceForOlderCluster(const absl::Status& refusal) {
                "with its previous version again: no partition has been changed.");
   }
   return Cat(kWhy, "It waits for these brokers: ", awaited,
-             ". Start them with this version. If some can't be started, restart the others with "
-             "their ids in --cluster.missing_brokers.");
+             ". Start them with this version. If some can't be started, restart all others, "
+             "each with those ids in --cluster.missing_brokers. Other ids there have no effect.");
 }
 
 }  // namespace

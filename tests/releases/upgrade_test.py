@@ -155,6 +155,11 @@ class Upgrade(unittest.TestCase):
                 for broker, programs in ((first, self.new), (second, self.new), (first, self.old), (first, self.new)):
                     restart(broker, programs)
                     check(week)
+                    if programs is self.old:
+                        brokers.use(*self.new)
+                        refused = brokers.run(cluster.addresses, "cluster", "finalize-upgrade", "--yes")
+                        self.assertEqual(refused.returncode, 4, refused.stderr)
+                        self.assertIn(b"broker 1 last ran an older version", refused.stderr)
                 said = brokers.run(cluster.addresses, "cluster", "finalize-upgrade", "--yes").stderr.decode()
                 check("-1")
                 self.assertEqual(f"topic.retention.ms={week}" in said, not in_files, said)

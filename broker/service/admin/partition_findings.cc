@@ -165,7 +165,8 @@ Words WordsOf(HealthKind kind, const Gathered& gathered) {
                   ": the running replicas might have lost acknowledged records in a crash or to "
                   "damage, so the election waits for the other replicas' logs. Missing: ",
                   names, "."),
-              Cat("Start these brokers with their data directories. If one is running, its log "
+              Cat("Check again in ten seconds, since most elections end by themselves. Otherwise, "
+                  "start these brokers with their data directories. If one is running, its log "
                   "says why it can't read its replica. If one is lost permanently, ",
                   UncleanElectionAdvice(gathered))};
     case HealthKind::kPartitionAwaitsOne:

@@ -259,8 +259,10 @@ std::string UnfinishedUpgrade(const std::vector<client::BrokerDescription>& brok
     }
   }
   if (older.empty()) return "";
-  return Cat("The upgrade isn't finished: some brokers support level ", newest, ", but broker ",
-             Join(older, ", "), " runs an older version. Upgrade it, then repeat this command.");
+  return Cat(
+      "The upgrade isn't finished: some brokers support level ", newest, ", but ",
+      older.size() == 1 ? "broker " : "brokers ", Join(older, ", "),
+      " last ran an older version. Upgrade or remove each such broker, then repeat this command.");
 }
 
 std::string FinalizeQuestion(const client::FeatureLevelChange& change) {

@@ -113,7 +113,8 @@ TEST(HealthReport, FeatureLevels) {
   client::BrokerDescription old_one{.broker_id = BrokerId(3), .feature_level_max = 2};
   client::BrokerDescription new_one{.broker_id = BrokerId(1), .feature_level_max = 3};
   EXPECT_EQ(UnfinishedUpgrade({old_one, old_one}), "");
-  EXPECT_THAT(UnfinishedUpgrade({new_one, old_one}), testing::HasSubstr("broker 3 runs an older"));
+  EXPECT_THAT(UnfinishedUpgrade({new_one, old_one}),
+              testing::HasSubstr("broker 3 last ran an older"));
   const Report report = FeatureLevelReport({3, 2}, /*dry_run=*/true);
   EXPECT_EQ(report.table, "Would raise the cluster's feature level from 2 to 3.\n");
   EXPECT_EQ(*report.document.Find("outcome")->string(), "would_finalize");

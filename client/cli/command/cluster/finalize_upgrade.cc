@@ -20,6 +20,11 @@ class ClusterFinalizeUpgrade : public AdminCommand {
     CATAMARAN_ASSIGN_OR_RETURN(auto change,
                                admin_->FinalizeUpgrade(level_, /*validate_only=*/true));
     const bool changes = change.feature_level != change.previous_feature_level;
+    if (!changes && level_ == 0) {
+      CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_->DescribeCluster());
+      if (const std::string rest = UnfinishedUpgrade(cluster.brokers); !rest.empty())
+        return MakeError(Reason::kUnsupportedVersion, rest);
+    }
     if (changes && !dry_run_) {
       CATAMARAN_RETURN_IF_ERROR(Confirm(FinalizeQuestion(change)));
       // Only up to the level that the user has confirmed, even if a higher one is possible by now.
@@ -30,9 +35,6 @@ class ClusterFinalizeUpgrade : public AdminCommand {
         change.feature_level >= kFeatureLevelOfSafeDefaults) {
       TellRetention();
     }
-    CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_->DescribeCluster());
-    const std::string rest = UnfinishedUpgrade(cluster.brokers);
-    if (!changes && !rest.empty()) console_->Warn(rest);
     return ExitCode::kOk;
   }
 
