@@ -152,9 +152,9 @@ TEST_F(TierHistoriesTest, AnOrphanAmongDeletedRecordsIsNoLoss) {
   WriteWithOrphans();
   Restart();
   WriteAndWait(20);
-  DeleteBefore(40);
+  DeleteBefore(60);
   WriteAndWait(20);  // its manifest lacks the deleted records
-  ASSERT_EQ(broker::tier::DecodeRow(State().manifest).value().base, Offset(40));
+  ASSERT_EQ(broker::tier::DecodeRow(State().manifest).value().base, Offset(60));
   v1::RestoreTopicRequest request;
   request.set_include_deleted(true);
   ASSERT_EQ(RestoreAsSaved(request).status(), absl::OkStatus());
