@@ -89,6 +89,7 @@ function(catamaran_inputs_of_command)
 endfunction()
 
 # catamaran_check(NAME name COMMAND command ... [TIMEOUT seconds] [LABELS ...]): a test that is a script or a program.
+# In a sanitized tree, all but simulations get the label `whole`: only `tests/run.sh --whole` repeats them there.
 function(catamaran_check)
   cmake_parse_arguments(ARG "" "NAME;TIMEOUT" "COMMAND;LABELS" ${ARGN})
   if(lint IN_LIST ARG_LABELS)
@@ -99,13 +100,16 @@ function(catamaran_check)
   endif()
   catamaran_inputs_of_command(${ARG_COMMAND})
   catamaran_list_test(check ${ARG_NAME} "${ARG_LABELS}" "${targets}" "${files}")
+  if(CATAMARAN_SANITIZE AND NOT sim IN_LIST ARG_LABELS)
+    list(APPEND ARG_LABELS whole)
+  endif()
   add_test(NAME ${ARG_NAME} COMMAND ${ARG_COMMAND} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${ARG_NAME} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}"
                        COST ${ARG_TIMEOUT}  # the long ones start first
                        ENVIRONMENT_MODIFICATION "${CATAMARAN_TEST_ENVIRONMENT}")
 endfunction()
 
-# catamaran_sanitize_too(test ...): the stage asan runs these, although it leaves out their labels.
+# catamaran_sanitize_too(test ...): the stage asan always runs these checks.
 function(catamaran_sanitize_too)
   if(CATAMARAN_SANITIZE)
     set_tests_properties(${ARGN} PROPERTIES LABELS "")

@@ -92,3 +92,4 @@ catamaran_check(
   COMMAND python3 tests/broker/front/registry/java_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
           $<TARGET_FILE:catamaran>
   TIMEOUT 300)
+catamaran_sanitize_too(http_api_check)

@@ -7,4 +7,4 @@ catamaran_check(NAME releases_crashed_test LABELS cluster TIMEOUT 400
 catamaran_check(NAME releases_older_test LABELS cluster TIMEOUT 400
   COMMAND python3 tests/releases/older_test.py --catamaran $<TARGET_FILE:catamaran>
           --catamarand $<TARGET_FILE:catamarand> -k Stopped)
-catamaran_sanitize_too(releases_stored_test)
+catamaran_sanitize_too(releases_older_test)
