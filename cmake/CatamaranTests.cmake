@@ -126,7 +126,7 @@ add_custom_target(catamaran_simulations)
 
 # catamaran_fuzzer(NAME name SOURCES a_fuzz.cc [DEPS ...] [GRPC]): a program of libFuzzer, under CATAMARAN_FUZZ. Only
 # the target catamaran_fuzzers builds them; fuzzers.txt in the build tree lists "name path runs" of each. The variable
-# NAME_runs has the number of inputs that the stage fuzz tries after the corpus, if it isn't 20,000.
+# NAME_runs has the number of inputs that the whole stage fuzz tries after the corpus, if it isn't 20,000.
 function(catamaran_fuzzer name_keyword name)
   if(NOT CATAMARAN_FUZZ)
     return()

@@ -8,7 +8,7 @@
 #   tests/run.sh --quick         only: deps, build, test
 #   tests/run.sh --only STAGE    only this stage (can be repeated); deps always comes first
 #   tests/run.sh --list          names the stages
-#   --whole                      with --only: runs the stage as completely as --all does
+#   --whole                      with --only: as with --all, asan also runs its slow tests, and fuzz four times the inputs
 #   --compile-only               with the stages asan, sim, fuzz and tsan: compiles, and runs no test
 #
 # A stage that fails doesn't stop the others. The last lines give each stage's result and time, and the exit code is 1
@@ -20,9 +20,7 @@
 #
 # CATAMARAN_SEED       draws other seeds: a number
 # CATAMARAN_SIM_SCALE  runs so many times the usual number of seeds: 1
-# CATAMARAN_SHARE      the percentage of the stages sim, matrices and asan that runs, chosen by the seed: 100
 # CATAMARAN_FUZZ_RUNS  inputs that each fuzzer tries, in place of its own number
-# CATAMARAN_ASAN=all   the stage asan also runs the tests that wait or are slow there, as with --all
 # CATAMARAN_MEANWHILE  a preset whose tree is compiled whenever the stages leave a processor idle: none
 # CATAMARAN_KAFKA      the parts of the stage kafka, as tests/kafka/run.sh takes them: all
 # CATAMARAN_JOBS       parallel jobs: as many as there are processors
@@ -64,8 +62,6 @@ readonly BUILD_MINUTES_MIN=20 BUILD_MINUTES_MAX=48 TEST_MINUTES_MIN=14 TEST_MINU
 readonly QUICK_STAGES=(deps build test)
 # ctest labels of tests that say nothing more in a sanitized tree.
 readonly RELEASE_ONLY_LABELS='lint|docs|bench|deploy|build'
-# Those of tests that mostly wait. A sanitized tree gives a few of them no label.
-readonly WAITING_LABELS='cluster|kafka'
 # Tests that a sanitizer makes slow, and whose code others of their suite run, too.
 readonly SLOW_TESTS=(
   '*/CrashTest.PowerLoss*' '*/CrashTest.SecondCrash*' '*/CompactionCrashTest.Process*'
@@ -75,10 +71,9 @@ readonly SLOW_TESTS=(
   'StoreFaultTest.*AreMerged*' 'JsonSchemaLimits.Rings*' 'JsonSchemaLimits.Exponential*' 'JsonSchemaLimits.Wide*'
 )
 
-share=${CATAMARAN_SHARE:-100}
 sim_scale=${CATAMARAN_SIM_SCALE:-1}
 fuzz_runs=${CATAMARAN_FUZZ_RUNS:-}
-asan_tests=${CATAMARAN_ASAN:-}
+whole=no
 jobs=${CATAMARAN_JOBS:-$(nproc)}
 readonly sim_scale fuzz_runs jobs
 # A time box for campaigns by hand. Here every test runs the seeds that it names.
@@ -101,12 +96,6 @@ build() {
 run_ctest() { ctest --parallel $((2 * jobs)) --no-tests=error --no-label-summary "$@"; }
 # After the stage deps, which installs Python.
 draw_seed() { seed=${CATAMARAN_SEED:-$(python3 tests/runner/seed.py)}; }
-# run_share STAGE: a share of the stage's tests in ctest.
-run_share() {
-  local names
-  names=$(python3 tests/runner/share.py "$1" "$share" "$seed") || return
-  run_ctest --preset release --tests-regex "$names"
-}
 is_chosen() { [[ " ${chosen[*]} " == *" $1 "* ]]; }
 
 stage_deps() {
@@ -133,24 +122,20 @@ with_fixed_addresses() {
 # Each report goes into a file, and fails the stage: a test can overlook one, in a broker that it kills or in a command
 # that it expects to fail.
 run_sanitized() {
-  local reports=$PWD/build/$1/reports status=0 report labels=$RELEASE_ONLY_LABELS
-  if [[ $asan_tests != all ]]; then
-    labels+="|$WAITING_LABELS"
+  local reports=$PWD/build/$1/reports status=0 report labels=$RELEASE_ONLY_LABELS left_out=()
+  if [[ $whole == no ]]; then
+    labels+='|whole'
+    left_out=(--exclude-regex "$(python3 tests/runner/matrices.py)")
     CATAMARAN_TESTS_LEFT_OUT=$(IFS=: && echo "${SLOW_TESTS[*]}")
     export CATAMARAN_TESTS_LEFT_OUT
   fi
   build "$1"
   [[ $compile_only == no ]] || return 0
-  local stride=$(((99 + share) / share)) first=1
-  if [[ $stride -gt 1 ]]; then
-    draw_seed
-    first=$((seed % stride + 1))
-  fi
   rm -rf "$reports"
   mkdir -m 1777 "$reports"
   export {A,UB,T}SAN_OPTIONS=log_path="$reports/report"
   with_fixed_addresses ctest --preset "$1" --label-exclude "^($labels)$" --parallel $((2 * jobs)) \
-    --tests-information "$first,,$stride" --no-tests=error --no-label-summary || status=$?
+    "${left_out[@]}" --no-tests=error --no-label-summary || status=$?
   for report in "$reports"/*; do
     [[ -e $report ]] || continue
     say "$1: SANITIZER REPORT in $report:"
@@ -162,11 +147,13 @@ run_sanitized() {
 
 stage_asan() { run_sanitized asan; }
 
-stage_tsan() { share=100 run_sanitized tsan; }
+stage_tsan() { run_sanitized tsan; }
 
 # run_fuzzer NAME BINARY RUNS: one fuzzer, the same way each time; its log is shown only when it fails.
 run_fuzzer() {
-  local name=$1 binary=$2 runs=${fuzz_runs:-$3} started=$SECONDS
+  local name=$1 binary=$2 runs=$3 started=$SECONDS
+  [[ $whole == yes ]] || runs=$((runs / 4))
+  runs=${fuzz_runs:-$runs}
   local work=build/asan/fuzz/$name
   local seeds=tests/fuzz/corpus/$name
   if [[ ! -d $seeds || -z $(ls -A "$seeds") ]]; then
@@ -197,7 +184,7 @@ stage_fuzz() {
   [[ $compile_only == no ]] || return 0
   draw_seed
   export -f run_fuzzer say
-  export seed fuzz_runs
+  export seed fuzz_runs whole
   export ASAN_OPTIONS=detect_odr_violation=0 UBSAN_OPTIONS=print_stacktrace=1
   # shellcheck disable=SC2016
   with_fixed_addresses xargs -P "$jobs" -L 1 bash -c 'run_fuzzer "$@"' run_fuzzer <build/asan/fuzzers.txt
@@ -206,11 +193,9 @@ stage_fuzz() {
 # simulate PROGRAM SEEDS [ARGUMENT...]: so many seeds from the drawn one on. Prints at its end, since others run beside
 # it.
 simulate() {
-  local binary=build/release/tests/$1 seeds=$((($2 * sim_scale * share + 99) / 100)) status=0 output
+  local binary=build/release/tests/$1 seeds=$(($2 * sim_scale)) status=0 output
   [[ $1 != *.sh ]] || binary=tests/$1
   shift 2
-  # A share of the seeds can miss a rare fault.
-  [[ $share -eq 100 || $* != --coverage ]] || shift
   output=$("$binary" --start="$seed" --seeds="$seeds" "$@" 2>&1 </dev/null) || status=$?
   say "sim: ${binary##*/} --start=$seed --seeds=$seeds $*"
   printf '%s\n' "$output"
@@ -222,9 +207,9 @@ stage_sim() {
   build release catamaran_simulations
   [[ $compile_only == no ]] || return 0
   draw_seed
-  run_share sim || status=1
+  run_ctest --preset release --label-regex '^sim$' || status=1
   export -f simulate say
-  export seed sim_scale share
+  export seed sim_scale
   # The longest first.
   # shellcheck disable=SC2016
   printf '%s\n' 'sim/catamaran_sim_run 600 --coverage' 'sim/catamaran_sim_run 60 --brokers=3' \
@@ -264,15 +249,14 @@ compile_meanwhile() {
 stage_test() {
   build release
   local others=sim matrices
-  matrices=$(python3 tests/runner/share.py matrices 100 0)
+  matrices=$(python3 tests/runner/matrices.py)
   ! is_chosen lint || others+='|lint'
   run_ctest --preset release --label-exclude "^($others)$" --exclude-regex "$matrices"
 }
 
 stage_matrices() {
   build release
-  draw_seed
-  run_share matrices
+  run_ctest --preset release --tests-regex "$(python3 tests/runner/matrices.py)"
 }
 
 stage_clients() {
@@ -401,8 +385,7 @@ while [[ $# -gt 0 ]]; do
       ;;
     --all | --whole)
       [[ $1 == --whole ]] || chosen+=("${STAGES[@]%%:*}")
-      asan_tests=all
-      share=100
+      whole=yes
       ;;
     --changed) changed_since=HEAD ;;
     --changed=?*) changed_since=${1#*=} ;;
@@ -423,10 +406,6 @@ while [[ $# -gt 0 ]]; do
   esac
   shift
 done
-if [[ ! $share =~ ^([1-9][0-9]?|100)$ ]]; then
-  echo "tests/run.sh: '$share' isn't a valid CATAMARAN_SHARE: use a number from 1 to 100" >&2
-  exit 2
-fi
 if [[ -n $changed_since ]]; then
   if [[ ${#chosen[@]} -gt 0 || $compile_only == yes ]]; then
     echo "tests/run.sh: --changed chooses the tests itself, and takes no other argument" >&2

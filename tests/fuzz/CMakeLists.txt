@@ -1,5 +1,5 @@
 # Each fuzzer has a seed corpus in corpus/<name>/.
-# The inputs that the stage fuzz gives to the slow fuzzers: about 20 s each.
+# The inputs that the whole stage fuzz gives to the slow fuzzers: about 20 s each.
 set(avro_schema_fuzz_runs 3000)
 set(http_api_fuzz_runs 10000)
 set(index_fuzz_runs 5000)

@@ -102,7 +102,7 @@ part_build() {
 part_test() {
   local matrices
   deploy/install-deps.sh test
-  matrices=$(python3 tests/runner/share.py matrices 100 0)
+  matrices=$(python3 tests/runner/matrices.py)
   "$TOOLS/ctest" --preset conda --label-exclude '^(lint|sim)$' --exclude-regex "$matrices" \
     --parallel $((2 * $(nproc))) --no-tests=error --no-label-summary
 }

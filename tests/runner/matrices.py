@@ -1,7 +1,9 @@
 """The long series of tests. The stage `matrices` runs them, and the stage `test` leaves them out.
 
-Each subject keeps a quicker test in the stage `test`. The names are those of ctest.
+Each subject keeps a quicker test in the stage `test`. The names are those of ctest. As a program, it prints a pattern for them.
 """
+
+import re
 
 MATRICES = {
     "damaged files": [
@@ -28,3 +30,6 @@ MATRICES = {
     "ways to install": ["deploy_image_test", "deploy_lifecycle_test", "packages_installed_client"],
 }
 NAMES = [name for names in MATRICES.values() for name in names]
+
+if __name__ == "__main__":
+    print(f"^({'|'.join(map(re.escape, NAMES))})$")

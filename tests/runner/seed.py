@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the first seed of the stages sim, matrices and fuzz: a hash of the code that the simulations run.
+"""Prints the first seed of the stages sim and fuzz: a hash of the code that the simulations run.
 
 Documentation, comments, formatting, scripts and tests draw no new seeds, and neither does a commit. So a run before
 the commit sees what CI will see, and a corrected checker still meets the seed that it failed on.

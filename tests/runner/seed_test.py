@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""What draws a new seed, and which share of the matrices a seed chooses."""
+"""What draws a new seed."""
 
 import pathlib
 import tempfile
 import unittest
 
 import seed
-import share
 
 CODE = 'int Limit() { return 5; }  // the limit\nauto kText = "too large";\n'
 
@@ -33,21 +32,6 @@ class SeedTest(unittest.TestCase):
     def test_the_simulated_folders_exist(self):
         for folder in seed.SIMULATED:
             self.assertTrue((pathlib.Path(__file__).resolve().parents[2] / folder).is_dir(), folder)
-
-
-class ShareTest(unittest.TestCase):
-    TESTS = ([f"a{number}" for number in range(10)], ["b0", "b1"])
-    NAMES = frozenset(TESTS[0] + TESTS[1])
-
-    def test_the_whole_has_every_test(self):
-        self.assertCountEqual(share.share_of(self.TESTS, 100, 1), self.NAMES)
-
-    def test_each_matrix_keeps_its_share_and_at_least_one_test(self):
-        self.assertEqual([name[0] for name in share.share_of(self.TESTS, 30, 1)], list("aaab"))
-
-    def test_a_seed_repeats_its_choice_and_other_seeds_reach_the_rest(self):
-        self.assertEqual(share.share_of(self.TESTS, 30, 1), share.share_of(self.TESTS, 30, 1))
-        self.assertEqual({name for each in range(30) for name in share.share_of(self.TESTS, 30, each)}, self.NAMES)
 
 
 if __name__ == "__main__":
