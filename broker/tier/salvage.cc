@@ -165,22 +165,28 @@ const StoredObject* Salvage::Choose(const StoredObjects& unproven) const {
   }
   const bool takes_unrivaled = trust_.unrivaled_from && next_ >= *trust_.unrivaled_from;
   if (chosen != nullptr || unproven.empty() || !takes_unrivaled) return chosen;
+  if (next_ < trust_.deleted_below) return NewestUnrefuted(unproven);
   const bool is_disputed =
       HaveRivals(unproven) ||
       absl::c_any_of(unproven, [this](const auto& each) { return IsRefuted(each.name); });
-  if (!is_disputed) return &unproven.back();
-  return next_ < trust_.deleted_below ? NewestUnrefuted(unproven) : nullptr;
+  return is_disputed ? nullptr : &unproven.back();
 }
 
 // An orphan has only committed records, but an election can have replaced them. So the epoch counts
 // first, as it does for the head of a restore. The object's manifest then names the earlier ones.
+// None counts if a later leader has uploaded some of its offsets, even if that object is unusable.
 const StoredObject* Salvage::NewestUnrefuted(const StoredObjects& unproven) const {
   const StoredObject* newest = nullptr;
   for (const StoredObject& each : unproven) {
     if (!IsRefuted(each.name) && (newest == nullptr || each.name.epoch >= newest->name.epoch))
       newest = &each;
   }
-  return newest;
+  if (newest == nullptr) return nullptr;
+  const ObjectName& name = newest->name;
+  const bool is_outdated = absl::c_any_of(*objects_, [&name](const StoredObject& other) {
+    return other.name.epoch > name.epoch && Overlaps(other.name, name.base, name.end);
+  });
+  return is_outdated ? nullptr : newest;
 }
 
 StoredObject Salvage::Try(const StoredObject& object, Offset limit) {

@@ -49,13 +49,18 @@ TEST(TierRivalsTest, LoneObjectsAfterANewOneAreNotOld) {
 }
 
 // The history that stands in for the offsets 0 to 39, which the head lacks. 0: none does.
-uint32_t StandInForDeleted(StoredObjects objects, const Trust& trust) {
+// The first `damaged` objects that are tried have no trailer.
+uint32_t StandInForDeleted(StoredObjects objects, const Trust& trust, int damaged = 0) {
   objects.push_back(Listed(40, 60, 4, 9, 1));
   const std::vector<Row> rows = {
       Row{.height = 2, .base = Offset(40), .end = Offset(60), .object = objects.back().name}};
   Salvage salvage(rows, Offset(0), trust);
   salvage.SetObjects(std::move(objects));
   if (salvage.Front() == nullptr) return 0;
+  for (int i = 0; i < damaged; ++i) {
+    salvage.Replace();
+    salvage.OnTrailer(std::nullopt);
+  }
   const auto replacement = salvage.Replace();
   const auto* const object = std::get_if<StoredObject>(&replacement);
   return object == nullptr ? 0 : object->name.history();
@@ -64,11 +69,13 @@ uint32_t StandInForDeleted(StoredObjects objects, const Trust& trust) {
 TEST(TierRivalsTest, TheLatestLeaderStandsInForDeletedRecordsUnlessAForkIsKnown) {
   // The head's object contradicts the last one.
   const StoredObjects objects = {Listed(0, 20, 1, 5, 1), Listed(20, 30, 2, 6, 1),
-                                 Listed(20, 40, 1, 5, 2), Listed(20, 50, 3, 7, 1)};
+                                 Listed(20, 40, 1, 5, 2), Listed(30, 50, 3, 7, 1)};
   Trust trust{.unproven_below = Offset(60), .unrivaled_from = Offset(0)};
   EXPECT_EQ(StandInForDeleted(objects, trust), 0u) << "the records aren't deleted";
   trust.deleted_below = Offset(40);
   EXPECT_EQ(StandInForDeleted(objects, trust), 6u) << "an orphan hides deleted records";
+  EXPECT_EQ(StandInForDeleted(objects, trust, /*damaged=*/1), 0u)
+      << "an election might have replaced the orphan's records";
   trust.unrivaled_from.reset();
   EXPECT_EQ(StandInForDeleted(objects, trust), 0u) << "a fork is known";
 }
