@@ -109,7 +109,7 @@ function(catamaran_check)
                        ENVIRONMENT_MODIFICATION "${CATAMARAN_TEST_ENVIRONMENT}")
 endfunction()
 
-# catamaran_sanitize_too(test ...): the stage asan always runs these checks.
+# catamaran_sanitize_too(test ...): the stage asan runs these checks, unless they are matrices.
 function(catamaran_sanitize_too)
   if(CATAMARAN_SANITIZE)
     set_tests_properties(${ARGN} PROPERTIES LABELS "")

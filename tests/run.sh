@@ -64,8 +64,8 @@ readonly QUICK_STAGES=(deps build test)
 readonly RELEASE_ONLY_LABELS='lint|docs|bench|deploy|build'
 # Tests that a sanitizer makes slow, and whose code others of their suite run, too.
 readonly SLOW_TESTS=(
-  '*/CrashTest.PowerLoss*' '*/CrashTest.SecondCrash*' '*/CompactionCrashTest.Process*'
-  '*/CompactionCrashTest.ACheckpoint*' '*/EveryReaderTest.*'
+  '*/CrashTest.PowerLoss*' '*/CrashTest.SecondCrash*' 'CompactionCrashTest.Process*'
+  'CompactionCrashTest.ACheckpoint*' 'EveryReaderTest.*'
   'StoreCrashTest.*FirstWrites' 'StoreCrashTest.*Compactions' 'StoreFaultTest.AFailedSyncOfAFile*'
   'StoreFaultTest.*NoFailure' 'StoreFaultTest.AFlippedBit*' 'DriverSim.WhatASlowDisk*' 'Quorum.ALargeBatch*'
   'StoreFaultTest.*AreMerged*' 'JsonSchemaLimits.Rings*' 'JsonSchemaLimits.Exponential*' 'JsonSchemaLimits.Wide*'
@@ -160,6 +160,8 @@ run_fuzzer() {
     say "fuzz: $name has no seed corpus; put at least one input into $seeds"
     return 1
   fi
+  # libFuzzer counts the corpus among its runs.
+  runs=$((runs + $(find "$seeds" -type f | wc -l)))
   # What a former run has found would lead this one elsewhere.
   rm -rf "$work/corpus"
   mkdir -p "$work/corpus" "$work/artifacts"

@@ -92,4 +92,4 @@ catamaran_check(
   COMMAND python3 tests/broker/front/registry/java_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
           $<TARGET_FILE:catamaran>
   TIMEOUT 300)
-catamaran_sanitize_too(http_api_check)
+catamaran_sanitize_too(grpc_security_check http_api_check schema_registry_check)
