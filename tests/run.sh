@@ -8,7 +8,7 @@
 #   tests/run.sh --quick         only: deps, build, test
 #   tests/run.sh --only STAGE    only this stage (can be repeated); deps always comes first
 #   tests/run.sh --list          names the stages
-#   --whole                      with --only: as with --all, asan also runs its slow tests, and fuzz four times the inputs
+#   --whole                      with --only, as with --all: asan adds its slow tests, and fuzz tries more inputs
 #   --compile-only               with the stages asan, sim, fuzz and tsan: compiles, and runs no test
 #
 # A stage that fails doesn't stop the others. The last lines give each stage's result and time, and the exit code is 1
@@ -62,13 +62,14 @@ readonly BUILD_MINUTES_MIN=20 BUILD_MINUTES_MAX=48 TEST_MINUTES_MIN=14 TEST_MINU
 readonly QUICK_STAGES=(deps build test)
 # ctest labels of tests that say nothing more in a sanitized tree.
 readonly RELEASE_ONLY_LABELS='lint|docs|bench|deploy|build'
-# Tests that a sanitizer makes slow, and whose code others of their suite run, too.
+# Tests that a sanitizer makes slow, and whose code others run, too.
 readonly SLOW_TESTS=(
   '*/CrashTest.PowerLoss*' '*/CrashTest.SecondCrash*' 'CompactionCrashTest.Process*'
   'CompactionCrashTest.ACheckpoint*' 'EveryReaderTest.*'
   'StoreCrashTest.*FirstWrites' 'StoreCrashTest.*Compactions' 'StoreFaultTest.AFailedSyncOfAFile*'
   'StoreFaultTest.*NoFailure' 'StoreFaultTest.AFlippedBit*' 'DriverSim.WhatASlowDisk*' 'Quorum.ALargeBatch*'
   'StoreFaultTest.*AreMerged*' 'JsonSchemaLimits.Rings*' 'JsonSchemaLimits.Exponential*' 'JsonSchemaLimits.Wide*'
+  'SessionSeedsTest.*'
 )
 
 sim_scale=${CATAMARAN_SIM_SCALE:-1}

@@ -1,6 +1,7 @@
 """The long series of tests. The stage `matrices` runs them, and the stage `test` leaves them out.
 
-Each subject keeps a quicker test in the stage `test`. The names are those of ctest. As a program, it prints a pattern for them.
+Each subject keeps a quicker test in the stage `test`. The names are those of ctest.
+As a program, it prints a pattern for them.
 """
 
 import re

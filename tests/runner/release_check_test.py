@@ -91,7 +91,8 @@ class ReleaseCheckTest(unittest.TestCase):
     def test_each_stage_runs_once_and_as_whole_as_with_all(self):
         self.play(sim='echo "with $whole ${fuzz_runs:-usual} $jobs ${CATAMARAN_KAFKA:-every} part"')
         self.assertEqual(self.check("--table"), (1, []))
-        self.assertEqual(self.check(CATAMARAN_KAFKA="one", CATAMARAN_FUZZ_RUNS="5", CATAMARAN_JOBS="7"), (0, STAGES[1:]))
+        variables = {"CATAMARAN_KAFKA": "one", "CATAMARAN_FUZZ_RUNS": "5", "CATAMARAN_JOBS": "7"}
+        self.assertEqual(self.check(**variables), (0, STAGES[1:]))
         self.assertIn("with yes usual 7 every part", (self.root / "build/release-check/sim-1.log").read_text())
         self.assertEqual(self.check(), (0, []))
         self.assertEqual(self.check("--table"), (0, []))
