@@ -190,6 +190,7 @@ PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
   plan.job->create_directory = !state.directory_ready;
   plan.job->unmark_clean = state.clean_on_disk;
   plan.job->now = now;
+  plan.job->is_now_confirmed = may_age;
   plan.next = state.end;
   if (!state.segments.empty()) {
     const Segment& last = state.segments.back();
@@ -212,7 +213,8 @@ PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
 // producers of a week within minutes. If all of them counted as active just now, there would be no
 // space for others.
 TimestampMs PartitionLog::Impl::HeardAt(const BatchHeader& header, const WriteJob::State& job) {
-  if (!may_age || header.base_offset >= job.known_before) return Stamp(job.now);
+  if (!may_age || !job.is_now_confirmed || header.base_offset >= job.known_before)
+    return Stamp(job.now, job.is_now_confirmed);
   const TimestampMs least = job.now - config.producer_expiry_ms + kCopiedProducerMinMs;
   return std::clamp(header.max_timestamp, std::min(least, job.now), job.now);
 }
@@ -341,7 +343,7 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
     impl.KeepForJournal(segment, batch);
     const TimestampMs arrived = done.dates.has_value()
                                     ? std::max(segment.appended, done.dates->last)
-                                    : impl.Stamp(done.now);
+                                    : impl.Stamp(done.now, done.is_now_confirmed);
     ApplyBatch(batch.header, done.dates.has_value() ? done.dates->first : done.now,
                impl.config.index_interval_bytes, &segment, &state.epochs);
     state.transactions.Apply(batch.step, batch.header, &segment);

@@ -65,6 +65,7 @@ struct WriteJob::State {
   std::vector<Extent> extents;
   ProducerOverlay producers;
   TimestampMs now{0};
+  bool is_now_confirmed = true;       // when it was staged, which can be long before it ends
   Offset known_before{0};             // as in StageCopies()
   std::optional<SegmentDates> dates;  // likewise
   absl::Status status;

@@ -147,10 +147,11 @@ struct PartitionLog::Impl {
   void PlanHistory(WriteJob::State* job);
   void FinishHistory(HistoryWrite& write);  // before the write's batches count
 
-  // The stamp for something that happens `now`.
-  TimestampMs Stamp(TimestampMs now) {
-    undated |= !may_age;
-    return may_age ? now : kUndated;
+  // The stamp for something that happens `now`, or that began then.
+  TimestampMs Stamp(TimestampMs now, bool was_confirmed = true) {
+    const bool is_dated = may_age && was_confirmed;
+    undated |= !is_dated;
+    return is_dated ? now : kUndated;
   }
   void DateStamps(TimestampMs now);
   // The time of a producer's last batch, for a batch of `job`.

@@ -248,7 +248,7 @@ class Brokers(Operator):
         for self.broker in (one, two):
             self.spoil("t", "third")
         cluster.resume(one, two)
-        self.await_finding("partition_awaits_all", "Missing: broker 3.", "Start these brokers")
+        self.await_finding("partition_awaits_all", "Missing: broker 3.", "Otherwise, start these brokers")
         two.kill()
         self.follow(self.await_finding("no_controller", "Start the voters"), "quorum status")
         cluster.resume(two, three)

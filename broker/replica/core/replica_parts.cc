@@ -297,6 +297,13 @@ void ReplicaParts::OnProposalAnswered(const InSyncProposal& proposal, const absl
 // ---- time ----
 
 // Each wait that continues sets its deadline again, here or in Advance().
+// The log learns of a doubt before it stamps anything with that time. It trusts the clock again
+// only in Maintain(), once it knows by how much the clock was set.
+void ReplicaParts::SetTime(const Times& now) {
+  replica.now = now;
+  if (!now.may_age && replica.serving()) replica.log->SetAging(false);
+}
+
 void ReplicaParts::Tick() {
   replica.next_deadline = kNever;
   if (Idle* idle = std::get_if<Idle>(&role)) idle->OnTick();

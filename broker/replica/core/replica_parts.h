@@ -27,7 +27,7 @@ struct ReplicaParts {
   // One event: sets the time when it begins, and calls Advance() when it ends.
   class Event {
    public:
-    Event(ReplicaParts& parts, const Times& now) : parts_(parts) { parts_.replica.now = now; }
+    Event(ReplicaParts& parts, const Times& now) : parts_(parts) { parts_.SetTime(now); }
     Event(const Event&) = delete;
     ~Event() { parts_.Advance(); }
     ReplicaParts* operator->() const { return &parts_; }
@@ -41,6 +41,7 @@ struct ReplicaParts {
       : replica{self, std::move(identity), std::move(config), first_session} {}
 
   Event At(const Times& now) { return Event(*this, now); }
+  void SetTime(const Times& now);
 
   // Null unless the replica has that role and serves. A follower hears only its own leader.
   Leader* leader() { return replica.serving() ? AsLeader(role) : nullptr; }

@@ -66,6 +66,22 @@ TEST_F(RetentionTest, NothingGrowsOldWithoutAConfirmedClock) {
   EXPECT_FALSE(h_.log().KnowsProducer(ProducerId(7)));
 }
 
+TEST_F(RetentionTest, AWriteThatBeganWithoutAConfirmedClockGetsNoTimeFromIt) {
+  h_.log().SetAging(false);
+  const TimestampMs wrong = h_.now - 30 * kDay;
+  std::vector<StageRequest> requests;
+  requests.push_back({MakeBatch({.timestamp = wrong})});
+  StageResult staged = h_.log().Stage(std::move(requests), LeaderEpoch(1), wrong);
+  ASSERT_TRUE(staged.job.has_value());
+  staged.job->Run();
+  h_.log().SetAging(true);
+  ASSERT_TRUE(h_.log().FinishWrite(*std::move(staged.job)).ok());
+  Pass(0);
+  EXPECT_EQ(start(), Offset(0));
+  Pass(8 * kDay);
+  EXPECT_EQ(start(), Offset(1));
+}
+
 // A broker whose clock was a month late stamped all that it did by that. With the right clock,
 // after a restart, too, nothing of it is a month old.
 TEST_F(RetentionTest, WhatALateClockStampedIsAsYoungAsItWas) {
