@@ -105,9 +105,8 @@ TEST_F(DeadEndTest, SegmentsWhoseDeletionOnlyTheBrokerRemembersAreNoHole) {
   pair_.Produce("keyB", "value", [](auto) {});
   pair_.Run(1);
   pair_.RestartBoth(config_, [this] {
-    for (const char* file : {"t-0/checkpoint", "t-0/log-start"}) {
-      ASSERT_TRUE(pair_.disk(kFirst).Remove(file).ok());
-    }
+    RemoveCheckpoints(kFirst);
+    ASSERT_TRUE(pair_.disk(kFirst).Remove("t-0/log-start").ok());
     ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kSecond), "t-0").ok());
   });
   pair_.Connect(true);

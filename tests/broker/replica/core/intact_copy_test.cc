@@ -461,6 +461,7 @@ TEST_F(IntactCopyTest, AGapAcrossTwoEpochsIsFilledByAShorterLog) {
   for (const char* key : {"keyA", "keyB", "keyC"}) pair_.Write(key, "value");
   RestartWithAGap([this] {
     Zero(kFirst, 8, 11);
+    RemoveHistory(kFirst);
     Shorten(kSecond, 11);
   });
   pair_.Lead(kFirst);
