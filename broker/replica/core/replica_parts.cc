@@ -296,7 +296,6 @@ void ReplicaParts::OnProposalAnswered(const InSyncProposal& proposal, const absl
 
 // ---- time ----
 
-// Each wait that continues sets its deadline again, here or in Advance().
 // The log learns of a doubt before it stamps anything with that time. It trusts the clock again
 // only in Maintain(), once it knows by how much the clock was set.
 void ReplicaParts::SetTime(const Times& now) {
@@ -304,6 +303,7 @@ void ReplicaParts::SetTime(const Times& now) {
   if (!now.may_age && replica.serving()) replica.log->SetAging(false);
 }
 
+// Each wait that continues sets its deadline again, here or in Advance().
 void ReplicaParts::Tick() {
   replica.next_deadline = kNever;
   if (Idle* idle = std::get_if<Idle>(&role)) idle->OnTick();
