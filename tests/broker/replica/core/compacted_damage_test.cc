@@ -68,6 +68,26 @@ TEST_F(CompactedDamageTest, ALeaderMakesWayForAWholeLogWhoseBatchesDoNotFit) {
   EXPECT_FALSE(IsKept(kFirst));
 }
 
+// The log doesn't know the epochs within a hole that it has accepted, so it asks for the wrong one.
+TEST_F(CompactedDamageTest, ALeaderMakesWayForALogThatHasTheOffsetInAnotherEpoch) {
+  CompactTheFirst();
+  HarmTheFirst();
+  pair_.Connect(false);
+  pair_.other_is_eligible = true;
+  pair_.Lead(kFirst);
+  Read(0).IgnoreError();
+  ASSERT_TRUE(IsKept(kFirst));
+  const storage::PartitionLog& other = *pair_.core(kSecond).log();
+  for (uint64_t session = 0; session < 100; ++session) {
+    const BatchAnswer missing{.session = session,
+                              .verdict = BatchAnswer::Verdict::kMissing,
+                              .end = {other.last_epoch(), other.end()}};
+    pair_.core(kFirst).OnBatchAnswer(kSecond, missing, pair_.now());
+  }
+  pair_.Settle();
+  EXPECT_FALSE(IsKept(kFirst));
+}
+
 // No broker remembers whether the newest record was acknowledged.
 class NewestRecordTest : public CompactedDamageTest {
  protected:

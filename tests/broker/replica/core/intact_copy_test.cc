@@ -1,6 +1,8 @@
 // Two replicas: a batch that one of them has intact stays readable.
 #include "tests/broker/replica/core/intact_copy.h"
 
+#include "storage/segment/stored_batches.h"
+
 namespace catamaran::broker {
 namespace {
 
@@ -536,9 +538,18 @@ TEST_F(IntactCopyTest, AReportClaimsNoEpochWithinAHole) {
   EXPECT_EQ(ReportOf(kFirst).earlier.back(), (LogMark{LeaderEpoch(1), Offset(6)}));
 }
 
+// A conversion can have sealed a batch whose epoch was damaged.
 TEST_F(IntactCopyTest, NobodyWaitsForALogThatHasAWrongEpochAmongCommittedRecords) {
-  RestartWithAGap(
-      [this] { ASSERT_TRUE(pair_.disk(kSecond).FlipBit(path_, 9 * batch_bytes_ + 13, 0)); });
+  const storage::LogKey key{pair_.core(kSecond).identity().partition, config_.log.salt};
+  RestartWithAGap([&] {
+    storage::StoredBatches last{key, {{Offset(0)}, 9 * batch_bytes_}};
+    const std::string batch =
+        ReadWholeFile(pair_.disk(kSecond), path_, 1 << 20)->substr(last.next.position);
+    BatchHeader header = storage::ParseStoredHeader(key, last.next, batch).value().header;
+    header.leader_epoch = LeaderEpoch(65'537);
+    last.Add(batch, header);
+    ASSERT_TRUE(pair_.disk(kSecond).Damage(path_, 9 * batch_bytes_, last.log));
+  });
   pair_.committed = {LeaderEpoch(1), Offset(10)};
   pair_.Lead(kNoBroker);
   EXPECT_EQ(ReportOf(kSecond).end, Offset(9));
