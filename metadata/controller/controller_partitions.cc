@@ -154,6 +154,9 @@ void ChangePartition(const TopicState& topic, size_t index, const MetadataImage&
   };
   note(change(topic, min_in_sync, after));
   const BrokerId elected = after.leader;
+  if (is_verified || image.feature_level() < kFeatureLevelOfVerifiedCancels) {
+    DropAbandonedReplicas(after);
+  }
   AdvanceMove({image.brokers(), min_in_sync}, min_of(FinalReplicas(after)), after,
               /*may_end=*/is_verified || !AwaitsVerification(after));
   // The move has removed the successor. As in Elect(), no leader gives way to a broker that leaves.

@@ -80,8 +80,20 @@ void BeginCopying(PartitionState& state) {
 
 bool AwaitsVerification(const PartitionState& state) {
   const auto would_verify = [&state](BrokerId id) { return MustVerifyForMove(id, state); };
-  return OnlyRemovesReplicas(state) ||
-         std::any_of(state.in_sync_replicas.begin(), state.in_sync_replicas.end(), would_verify);
+  const auto is_abandoned = [&state](BrokerId id) { return IsAbandoned(id, state); };
+  if (OnlyRemovesReplicas(state)) return true;
+  // No replica can verify its log before the partition has a leader again.
+  if (state.in_sync_replicas.empty()) {
+    return std::any_of(state.replicas.begin(), state.replicas.end(), is_abandoned);
+  }
+  return std::any_of(state.in_sync_replicas.begin(), state.in_sync_replicas.end(), would_verify);
+}
+
+void DropAbandonedReplicas(PartitionState& state) {
+  if (!state.move) return;
+  state.replicas = Filter(state.replicas, [&state](BrokerId id) {
+    return !IsAbandoned(id, state) || Holds(state.in_sync_replicas, id) || Counts(id, state);
+  });
 }
 
 void AdvanceMove(const Electorate& electorate, int32_t min_in_sync_after, PartitionState& state,
@@ -95,18 +107,12 @@ void AdvanceMove(const Electorate& electorate, int32_t min_in_sync_after, Partit
     state.move = {};
     return Keep(move.target, {electorate.brokers, min_in_sync_after}, state);
   }
-  // Replicas of a target that was replaced by another one are unwanted. But a single copy in sync
-  // might need them for a repair.
-  const auto is_wanted = [&move](BrokerId id) {
-    return Holds(move.origin, id) || Holds(move.target, id);
-  };
-  BrokerList wanted = Filter(state.replicas, is_wanted);
-  if (Filter(state.in_sync_replicas, is_wanted).size() < 2 ||
-      !IsEnough(wanted, electorate, electorate.min_in_sync, state)) {
-    wanted = Filter(state.replicas, [&](BrokerId id) {
-      return is_wanted(id) || Holds(state.in_sync_replicas, id) ||
-             Holds(state.eligible_leader_replicas, id) || Holds(state.last_known_eligible, id);
-    });
+  // A single copy in sync might need the abandoned replicas for a repair.
+  const auto is_wanted = [&state](BrokerId id) { return !IsAbandoned(id, state); };
+  if (Filter(state.in_sync_replicas, is_wanted).size() < 2) return;
+  const BrokerList wanted = Filter(state.replicas, is_wanted);
+  if (!IsEnough(wanted, electorate, electorate.min_in_sync, state)) {
+    return DropAbandonedReplicas(state);
   }
   if (wanted.size() < state.replicas.size()) Keep(wanted, electorate, state);
 }

@@ -10,10 +10,13 @@
 //           would be left in sync, one that stays must have verified its log (AwaitsVerification).
 // clang-format on
 //
-// Canceling a move starts a move back to the previous replicas, which copies nothing. A new replica
-// counts for nothing until it is in sync. A replica that isn't in the target stays as long as it is
-// needed: a move never makes the in-sync set smaller than min.insync.replicas (P14 in
+// A new replica can't lead until it is in sync. A replica that isn't in the target stays as long as
+// it is needed: a move never makes the in-sync set smaller than min.insync.replicas (P14 in
 // docs/invariants.md).
+//
+// Canceling a move starts a move back to the previous replicas, which copies nothing. That, or
+// another target, abandons the new replicas (IsAbandoned). They stay, so that they can repair the
+// others, until two others are in sync or one of the target has verified its log.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +28,11 @@
 #include "metadata/image/partition_rules.h"
 
 namespace catamaran::metadata {
+
+// Brokers of 0.5.0 verify no log for an abandoned replica that isn't in sync.
+// From this level on, a canceled move keeps its new replicas while they might have the last intact
+// copy of a batch.
+inline constexpr int32_t kFeatureLevelOfVerifiedCancels = 25;
 
 // The partition's replicas after its move, or the current ones if it has no move.
 const BrokerList& FinalReplicas(const PartitionState& state);
@@ -42,9 +50,12 @@ void BeginCopying(PartitionState& state);
 // Whether the move can't end before a replica has verified its log (see MustVerifyForMove).
 bool AwaitsVerification(const PartitionState& state);
 
-// Ends the move if possible, and removes replicas that are neither in the original nor in the
-// target list. `electorate.min_in_sync` applies until the end, and `min_in_sync_after` afterwards.
-// Without `may_end`, only the latter.
+// Removes the abandoned replicas that can't be elected, whatever batches they have.
+void DropAbandonedReplicas(PartitionState& state);
+
+// Ends the move if `may_end` and the replicas allow it. Otherwise removes the abandoned replicas
+// that aren't needed. `electorate.min_in_sync` applies until the end, and `min_in_sync_after`
+// afterwards.
 void AdvanceMove(const Electorate& electorate, int32_t min_in_sync_after, PartitionState& state,
                  bool may_end = true);
 

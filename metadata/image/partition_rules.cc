@@ -226,10 +226,7 @@ bool LeavesOneCopy(const PartitionState& state) {
     if (!is_in_sync && !Holds(state.move->origin, id)) return false;
     if (is_in_sync) ++copies;
   }
-  const auto is_given_up = [&state](BrokerId id) {
-    return !Holds(state.move->target, id) &&
-           (Counts(id, state) || Holds(state.in_sync_replicas, id));
-  };
+  const auto is_given_up = [&state](BrokerId id) { return !Holds(state.move->target, id); };
   return copies == 1 && std::any_of(state.replicas.begin(), state.replicas.end(), is_given_up);
 }
 

@@ -63,14 +63,21 @@ inline bool Counts(BrokerId broker, const PartitionState& state) {
          Holds(state.last_known_eligible, broker);
 }
 
+// Whether the replica on `broker` was only added for a move that has since been canceled, or has
+// got another target. Even if it isn't in sync, it can have the last intact copy of a batch.
+inline bool IsAbandoned(BrokerId broker, const PartitionState& state) {
+  return state.move && Holds(state.replicas, broker) && !Holds(state.move->origin, broker) &&
+         !Holds(state.move->target, broker);
+}
+
 // A move deletes replicas that could repair those that stay. It needn't look for damage if it has
 // just copied the log, and leaves two replicas in sync. In the two other cases, it ends only when
 // one that stays has verified its log.
 //
 // Whether the partition's move removes replicas and adds none. Nothing is copied then.
 bool OnlyRemovesReplicas(const PartitionState& state);
-// Whether all new replicas of its move are in sync, and the move's end would remove a replica that
-// counts, and leave only one in sync.
+// Whether all new replicas of its move are in sync, and the move's end would remove a replica, and
+// leave only one in sync. That includes the end of a canceled move.
 bool LeavesOneCopy(const PartitionState& state);
 
 // Whether the move waits for one of the two reasons, and `broker` can end the wait.

@@ -232,6 +232,7 @@ class HealthyClusterTest(AdminTest):
                          {partition: {"replicas": [2, 1], "adding_replicas": [2], "removing_replicas": [1]}})
         self.assertIsNone(move(None))
         self.assertIs(move(None), kafka.errors.NoReassignmentInProgressError)
+        harness.eventually(client.list_partition_reassignments, {})
         self.alter(DELETE, "leader.replication.throttled.rate", broker=1)
         self.assertIsNone(move([3, 1]))
         harness.eventually(client.list_partition_reassignments, {})

@@ -100,6 +100,8 @@ class InSync {
                     MonotonicTime now, bool stays_eligible = false);
   // Whether the leaving follower is neither in sync nor eligible, and no proposal can change that.
   bool IsRemoved(BrokerId broker) const;
+  // Whether the follower is in sync, or a proposal might have added it.
+  bool IsMaximal(BrokerId broker) const;
   // Returns false if the session has ended. `end` is the leader's log end. `sync`: only synced
   // records count, also in deciding whether the follower has caught up.
   bool Acknowledge(BrokerId broker, uint64_t session, Offset written_end, Offset synced_end,
@@ -153,7 +155,6 @@ class InSync {
 
  private:
   FollowerState* Find(BrokerId broker);
-  bool IsMaximal(BrokerId broker) const;
   bool CountsSomehow(BrokerId broker) const;  // in sync, or eligible, as the metadata has it
   bool HasCaughtUp(const FollowerState& follower, Offset log_start, Offset high_watermark,
                    bool sync) const;

@@ -113,6 +113,7 @@ class Leader {
   void OnDeletionsForgotten(Offset before);
   void CopyMore();
   bool IsThrottled(BrokerId follower) const;
+  bool IsPaused(BrokerId follower) const;
   bool CopyOnce(Copying* copying);
   void SendCopies(Copying* copying, storage::ReadResult result, int64_t reserved);
   CopiedBatches MakeCopies(Copying* copying);

@@ -7,6 +7,7 @@
 #include "base/periodic.h"
 #include "broker/replica/core/leader.h"
 #include "broker/replica/core/scrubber.h"
+#include "metadata/image/partition_rules.h"
 #include "storage/segment/binding.h"
 
 namespace catamaran::broker {
@@ -273,9 +274,20 @@ bool Leader::IsThrottled(BrokerId follower) const {
          !metadata::Holds(replica_.partition.in_sync_replicas, follower);
 }
 
+// True for a canceled move's new replica, which only stays to repair others. It still gets batches
+// if commits wait for it, or if this log is damaged: it might then have to take over.
+bool Leader::IsPaused(BrokerId follower) const {
+  return metadata::IsAbandoned(follower, replica_.partition) && !in_sync_.IsMaximal(follower) &&
+         in_sync_.MayCommit(replica_.config.min_insync_replicas) && !scrubber_.suspects_damage();
+}
+
 // True when there may be more to do at once.
 bool Leader::CopyOnce(Copying* copying) {
   if (!copying->started || copying->reading) return false;
+  if (IsPaused(copying->to)) {
+    copying->place = nullptr;  // it mustn't keep the others in the line waiting
+    return false;
+  }
   // Copy at full speed if producers wait for this follower.
   const auto in_sync = static_cast<int32_t>(replica_.partition.in_sync_replicas.size());
   const bool hurries = in_sync < replica_.config.min_insync_replicas ||

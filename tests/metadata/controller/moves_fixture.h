@@ -17,7 +17,7 @@ class MovesTest : public ::testing::Test {
     for (int32_t id = 1; id <= 5; ++id) {
       machine_.RegisterBroker(id, DirectoryId{Uuid::FromRandom(9, static_cast<uint64_t>(id))});
     }
-    ASSERT_TRUE(machine_.Run(RaiseFeatureLevelCommand{}).ok());
+    ASSERT_TRUE(machine_.Run(RaiseFeatureLevelCommand{feature_level_}).ok());
   }
   void Create(const std::string& name, Assignments assignments) {
     CreateTopicCommand command;
@@ -73,6 +73,7 @@ class MovesTest : public ::testing::Test {
   }
 
   Machine machine_;
+  int32_t feature_level_ = kFeatureLevelMax;
 };
 
 }  // namespace catamaran::metadata

@@ -133,8 +133,77 @@ TEST_F(MovesTest, ACancelledMoveGivesTheOldReplicasBack) {
   EXPECT_FALSE(At("a").move);
 }
 
+// The new replica can have a batch that was damaged on the old one after the copy.
+TEST_F(MovesTest, ACancelledMoveEndsWhenItsOnlyReplicaInSyncIsVerified) {
+  Create("a", {{BrokerId(1)}});
+  Create("b", {{BrokerId(1), BrokerId(2)}});
+  Create("c", {{BrokerId(1), BrokerId(2), BrokerId(3)}});
+  for (const char* name : {"a", "b", "c"}) {
+    SCOPED_TRACE(name);
+    const BrokerList old_replicas = At(name).replicas;
+    Report(name, Brokers({1}));
+    Move(name, Brokers({4}));
+    Move(name, {});
+    Verify(name, 4);
+    EXPECT_TRUE(IsAbandoned(BrokerId(4), At(name)));
+    EXPECT_TRUE(MustVerifyForMove(BrokerId(1), At(name)));
+    Verify(name, 1);
+    EXPECT_EQ(At(name).replicas, old_replicas);
+    EXPECT_FALSE(At(name).move);
+  }
+}
+
+TEST_F(MovesTest, ACancelledMoveEndsWhenASecondReplicaIsBackInSync) {
+  Create("a", {{BrokerId(1), BrokerId(2)}});
+  Report("a", Brokers({1}));
+  Move("a", Brokers({1, 3}));
+  Move("a", {});
+  EXPECT_EQ(At("a").replicas, Brokers({1, 2, 3}));
+  Report("a", Brokers({1, 2}));
+  EXPECT_EQ(At("a").replicas, Brokers({1, 2}));
+  EXPECT_FALSE(At("a").move);
+}
+
+TEST_F(MovesTest, ACancelledMoveWaitsForALeaderButNotForItsNewBroker) {
+  Create("a", {{BrokerId(1)}});
+  Move("a", Brokers({2}));
+  for (int32_t id : {1, 2}) machine_.Fence(id);
+  Move("a", {});
+  EXPECT_EQ(At("a").replicas, Brokers({1, 2}));
+  machine_.Unfence(1);
+  machine_.ReportLog(1, "a");
+  ASSERT_EQ(At("a").leader, BrokerId(1));
+  EXPECT_EQ(At("a").replicas, Brokers({1, 2}));
+  Verify("a", 1);
+  EXPECT_EQ(At("a").replicas, Brokers({1}));
+  EXPECT_FALSE(At("a").move);
+}
+
+TEST_F(MovesTest, ANewTargetKeepsAPartialCopyUntilTwoOthersAreInSync) {
+  Create("a", {{BrokerId(1)}});
+  Move("a", Brokers({2}));
+  Move("a", Brokers({3}));
+  EXPECT_EQ(At("a").replicas, Brokers({1, 2, 3}));
+  Report("a", Brokers({1, 3}));
+  EXPECT_EQ(At("a").replicas, Brokers({1, 3}));
+}
+
+// A cluster that can still have brokers of 0.5.0.
+class MovesBeforeVerifiedCancelsTest : public MovesTest {
+ protected:
+  MovesBeforeVerifiedCancelsTest() { feature_level_ = kFeatureLevelOfVerifiedCancels - 1; }
+};
+
+TEST_F(MovesBeforeVerifiedCancelsTest, ACancelledMoveWaitsForNoVerification) {
+  Create("a", {{BrokerId(1)}});
+  Move("a", Brokers({2}));
+  Move("a", {});
+  EXPECT_EQ(At("a").replicas, Brokers({1}));
+  EXPECT_FALSE(At("a").move);
+}
+
 // It sends no report, since there is nothing to compare its log with.
-TEST_F(MovesTest, TheOnlyReplicaThatACancelledMoveLeavesIsElected) {
+TEST_F(MovesBeforeVerifiedCancelsTest, TheOnlyReplicaThatACancelledMoveLeavesIsElected) {
   Create("a", {{BrokerId(1)}});
   Move("a", Brokers({1, 2}));
   machine_.Fence(1);
@@ -155,7 +224,9 @@ TEST_F(MovesTest, ACancelledMoveKeepsWhoIsNeeded) {
   machine_.Fence(3);
   EXPECT_EQ(At("a").in_sync_replicas, Brokers({1, 4}));
   Move("a", {});
-  EXPECT_EQ(At("a").replicas, Brokers({1, 2, 3, 4})) << "5 held nothing";
+  EXPECT_EQ(At("a").replicas, Brokers({1, 2, 3, 4, 5}));
+  Verify("a", 1);
+  EXPECT_EQ(At("a").replicas, Brokers({1, 2, 3, 4})) << "5 was only kept for repairs";
   EXPECT_TRUE(At("a").move);
   machine_.Unfence(2);
   Report("a", Brokers({1, 2, 4}));

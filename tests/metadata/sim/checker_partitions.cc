@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "metadata/controller/partition_moves.h"
 #include "metadata/image/partition_rules.h"
 #include "tests/metadata/sim/checker.h"
 
@@ -198,6 +199,11 @@ void Checker::CheckMove(const TopicState& topic, size_t index, const PartitionSt
   for (BrokerId id : before.replicas) {
     if (Holds(after.replicas, id)) continue;
     Saw("replica removed");
+    // No broker of this simulation reports that it has verified its log.
+    if (after.in_sync_replicas.size() < 2 && !Holds(settled, id) &&
+        step.before->feature_level() >= metadata::kFeatureLevelOfVerifiedCancels) {
+      broken("a new replica was removed that might have the last intact copy");
+    }
     // Who has lost its directory, or resigns, is in sync no more for that.
     if (id == before.leader || HasLostDirectory(id, *step.before, *step.after)) continue;
     mattered = mattered || Holds(before.in_sync_replicas, id) ||

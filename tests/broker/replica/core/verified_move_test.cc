@@ -11,6 +11,16 @@ class VerifiedMoveTest : public IntactCopyTest {
     pair_.move = metadata::PartitionMove{{kFirst}, {kSecond}};
     pair_.Admit();
   }
+  // The second has the offsets 0 to 9 and lacks 10 when the move to it is canceled.
+  void CancelMove() {
+    pair_.Connect(false);
+    pair_.Tell(kFirst, /*both=*/false);
+    pair_.Write("keyA", "value");
+    pair_.move = metadata::PartitionMove{{kFirst}, {kFirst}};
+    pair_.Tell(kFirst, /*both=*/false);
+    pair_.Connect(true);
+    pair_.Run(40, seconds(1));
+  }
   bool ReportsVerified(BrokerId id) {
     pair_.core(id).RepeatReport();
     return ReportOf(id).verified_at.has_value();
@@ -72,6 +82,26 @@ TEST_F(VerifiedMoveTest, AVerifiedLeaderStillReportsWhatItHasCommitted) {
   pair_.committed = report.committed;
   pair_.Tell(kFirst, /*both=*/false);
   EXPECT_TRUE(ReportsVerified(kFirst));
+}
+
+TEST_F(VerifiedMoveTest, ACancelledMovesReplicaRepairsTheOldOne) {
+  Rot(kFirst, 4);
+  CancelMove();
+  EXPECT_TRUE(ReportsVerified(kFirst));
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 11u);
+}
+
+TEST_F(VerifiedMoveTest, ACancelledMovesReplicaCopiesNoMore) {
+  CancelMove();
+  EXPECT_TRUE(ReportsVerified(kFirst));
+  EXPECT_EQ(pair_.core(kSecond).log()->end(), Offset(10));
+}
+
+TEST_F(VerifiedMoveTest, ACancelledMovesReplicaCatchesUpWithALeaderThatStaysDamaged) {
+  for (BrokerId id : {kFirst, kSecond}) Rot(id, 4);
+  CancelMove();
+  EXPECT_FALSE(ReportsVerified(kFirst));
+  EXPECT_EQ(pair_.core(kSecond).log()->end(), Offset(11));
 }
 
 }  // namespace

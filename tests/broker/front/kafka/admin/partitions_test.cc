@@ -65,6 +65,9 @@ TEST_F(KafkaAdminTest, AlterPartitionReassignmentsStartsAndCancelsAMove) {
   EXPECT_EQ(code(0, Numbers{1}), kNone);
   EXPECT_EQ(Topic("t").partitions.at(0).replica_nodes, (Numbers{0, 1}));
   EXPECT_EQ(code(0, std::nullopt), kNone);
+  EXPECT_EQ(code(0, std::nullopt), kNoReassignmentInProgress);
+  RunFor(std::chrono::seconds(1));  // the only old replica verifies its log
+  EXPECT_TRUE(Ask(ListPartitionReassignmentsRequest{}).topics.empty());
   EXPECT_EQ(Topic("t").partitions.at(0).replica_nodes, Numbers{0});
 }
 
