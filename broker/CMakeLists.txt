@@ -126,7 +126,7 @@ catamaran_library(
           replica/driver/shard_maintenance.cc replica/driver/shard_opening.cc replica/driver/shard_tier.cc
           replica/driver/shard_topics.cc replica/driver/shard_peers.cc replica/driver/shard_scrub.cc
           replica/driver/controller_reports.cc replica/driver/saved_marks.cc replica/driver/scrub_rounds.cc
-          replica/driver/waiting_reads.cc
+          replica/driver/replica_check.cc replica/driver/replica_verifier.cc replica/driver/waiting_reads.cc
           replica/driver/topic_catalog.cc coordinator/coordinated_topic.cc coordinator/coordinator_finder.cc
           coordinator/coordinator_log.cc coordinator/group_coordinators.cc routing/router.cc routing/wire_error.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_queue catamaran_schema catamaran_security
@@ -155,7 +155,7 @@ catamaran_part(
   service/admin/cluster_tally.cc service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc
   service/admin/loss_findings.cc service/admin/other_brokers.cc service/admin/partition_findings.cc
   service/admin/partitions.cc service/admin/quorum.cc service/admin/restart_check.cc service/admin/security.cc
-  service/admin/size_survey.cc
+  service/admin/size_survey.cc service/admin/verification.cc
   service/admin/deletion_count.cc service/admin/settings.cc service/admin/settings_finding.cc
   service/admin/missed_records.cc service/admin/room_finding.cc
   service/admin/table_findings.cc service/admin/tier_findings.cc service/admin/work_findings.cc service/schemas/drafts.cc
@@ -173,7 +173,7 @@ catamaran_part(
   front/api/group/group_session.cc front/api/group/member_calls.cc front/api/health_convert.cc
   front/api/mirror/check_source.cc front/api/mirror/comparisons.cc front/api/mirror/describe_mirrors.cc
   front/api/mirror/mirror_api.cc front/api/mirror/return_mirror.cc front/api/partition/partition_api.cc
-  front/api/mirror/restore_backup.cc
+  front/api/mirror/restore_backup.cc front/api/broker/verify_replicas.cc
   front/api/proto_convert.cc front/api/queue/admin_api.cc front/api/quorum/quorum_api.cc front/api/schema/schema_api.cc
   front/api/security/budget_list.cc front/api/security/security_api.cc front/api/tier/check_bucket.cc
   front/api/tier/describe_tier.cc front/api/tier/restore_topic.cc front/api/tier/tier_api.cc

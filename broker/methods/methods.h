@@ -92,7 +92,8 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(BrokerService, DecommissionBroker, Unary, brokers, Together, kAlter, kCluster) \
   X(BrokerService, RecommissionBroker, Unary, brokers, Together, kAlter, kCluster) \
   X(BrokerService, DescribeClock, Unary, brokers, Together, kDescribe, kCluster)   \
-  X(BrokerService, ConfirmClock, Unary, brokers, Together, kAlter, kCluster)
+  X(BrokerService, ConfirmClock, Unary, brokers, Together, kAlter, kCluster)       \
+  X(BrokerService, VerifyReplicas, Unary, brokers, Together, kAlter, kCluster)
 #define CATAMARAN_CONFIG_SERVICE(X)                                                        \
   X(ConfigService, GetClusterConfig, Unary, configs, Together, kDescribeConfigs, kCluster) \
   X(ConfigService, UpdateClusterConfig, Unary, configs, Together, kAlterConfigs, kCluster) \

@@ -80,6 +80,7 @@ catamaran_library(
        command/transaction/delete.cc command/transaction/describe.cc command/transaction/list.cc
        command/transaction/lookup.cc command/undo_command.cc command/user/alter.cc command/user/create.cc
        command/user/delete.cc command/user/list.cc command/validation_advice.cc command/version.cc command/whoami.cc
+       command/verify_command.cc command/broker/verify.cc command/topic/verify.cc
        command/table_warnings.cc dev/dev_start.cc doctor/facts.cc registry/importer.cc
   DEPS catamaran_cli_backup catamaran_cli_cluster_file catamaran_cli_text catamaran_client catamaran_versions)
 catamaran_part(catamaran_cli_commands table COLD command/table/create.cc command/table/delete.cc command/table/get.cc

@@ -420,6 +420,18 @@ class Administration(ConsoleTest):
         tab.click("Stop draining")
         tab.see("Broker 2 is no longer draining.")
 
+    def test_verifies_replicas(self):
+        tab = self.tab
+        self.api.create_topic("checked", [{"partition": 0, "value": 1}], assignments=[{"replicas": [1, 2]}])
+        tab.open("topics/checked/partitions")
+        tab.click("Verify replicas")
+        tab.click("Verify")
+        tab.see("All replicas are intact now (2, ")
+        self.assertIn("2 intact", self.run_shown_command())
+        tab.click("Done")
+        tab.expect_errors(r"/GetTopic.* 404 ")  # the page still shows the topic
+        self.cluster.run("topic", "delete", "checked", "--yes", "--purge")
+
     def test_moves_one_partition(self):
         tab = self.tab
         self.api.create_topic("nomad", [{"partition": 1, "value": 1}], partitions=2,

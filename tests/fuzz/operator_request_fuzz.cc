@@ -143,6 +143,7 @@ class Fuzzed {
       &Fuzzed::Topic<&TopicApi::PurgeTopic>,
       &Fuzzed::Topic<&TopicApi::PreviewDeletion>,
       &Fuzzed::OfTier<&TierApi::VerifyTier>,
+      &Fuzzed::Broker<&BrokerApi::VerifyReplicas>,
   };
 
   SimBroker broker_{1};

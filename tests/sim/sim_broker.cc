@@ -256,7 +256,8 @@ broker::NodeOptions SimBroker::NodeOptions() const {
   options.authorizer = authorizer_;
   options.replicas.replica_lag_max = plan_.replica_lag_max;
   options.replicas.free_bytes_min = plan_.free_bytes_min;
-  options.replicas.scrub = {plan_.brokers > 1 ? kScrubBytesPerSecond : 0, kScrubRound};
+  options.replicas.scrub = {plan_.brokers > 1 && plan_.scrubs ? kScrubBytesPerSecond : 0,
+                            kScrubRound};
   if (plan_.seed % 4 == 3) options.replicas.old_reads.behind_bytes = 2 << 10;
   options.clocks.settle = 2 * kSimClockSettle;
   options.clocks.settle_after_leap = 3 * kSimClockSettle;

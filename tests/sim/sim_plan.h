@@ -136,6 +136,7 @@ struct Plan {
   FaultPlan faults;
   bool admin_churn = false;
   bool moves = false;  // partitions of a cluster go from broker to broker
+  bool scrubs = true;  // a cluster's brokers verify their logs every few seconds
 
   SimNodeOptions broker_node;
   SimLinkOptions links;

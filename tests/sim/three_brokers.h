@@ -21,7 +21,8 @@ class ThreeBrokers : public testing::Test {
  protected:
   using seconds = std::chrono::seconds;
 
-  ThreeBrokers() {
+  explicit ThreeBrokers(bool scrubs = true) {
+    plan_.scrubs = scrubs;
     for (int id = 1; id <= 3; ++id) {
       brokers_.push_back(std::make_unique<SimBroker>(&world_, &network_, plan_, id));
       At(id).Start([](const absl::Status& status) { EXPECT_TRUE(status.ok()) << status; });

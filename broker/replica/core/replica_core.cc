@@ -270,6 +270,25 @@ bool ReplicaCore::Scrub(const Times& now) { return parts_->At(now)->scrubber.Ste
 Offset ReplicaCore::scrubbed_to() const { return parts_->scrubber.scrubbed_to(); }
 void ReplicaCore::ContinueScrubAt(Offset offset) { parts_->scrubber.ContinueAt(offset); }
 
+bool ReplicaCore::Verify(Offset from, Offset to, bool skips, const Times& now) {
+  const auto event = parts_->At(now);
+  ReplicaState& replica = event->replica;
+  if (!replica.serving() || replica.maintaining()) return false;
+  std::optional<storage::MaintenanceJob> job =
+      replica.log->TakeScrub(from, to, kScrubStepBytes, /*digest=*/0, skips);
+  if (!job.has_value()) return false;
+  replica.StartJob(JobKind::kVerify, *std::move(job));
+  return true;
+}
+
+void ReplicaCore::RepairAt(Offset at, const Times& now) {
+  const auto event = parts_->At(now);
+  const ReplicaState& replica = event->replica;
+  if (!replica.serving() || replica.truncating() || !failure().ok()) return;
+  if (at < log()->log_start() || at >= log()->end()) return;
+  if (!std::holds_alternative<Idle>(event->role)) event->scrubber.RepairAt(at);
+}
+
 void ReplicaCore::Tick(const Times& now) {
   if (now.mono >= next_deadline()) parts_->At(now)->Tick();
 }
@@ -307,6 +326,8 @@ bool ReplicaCore::might_be_last_copy() const { return parts_->replica.might_be_l
 bool ReplicaCore::truncating() const { return parts_->replica.truncating(); }
 bool ReplicaCore::is_rival() const { return parts_->replica.is_rival; }
 bool ReplicaCore::is_dispensable() const { return parts_->rebuilder.is_dispensable(); }
+bool ReplicaCore::maintaining() const { return parts_->replica.maintaining(); }
+bool ReplicaCore::repairing() const { return parts_->scrubber.repairing(); }
 bool ReplicaCore::copying() const { return parts_->follower() && parts_->follower()->copying(); }
 MonotonicTime ReplicaCore::next_deadline() const { return parts_->replica.next_deadline; }
 ReplicaPhase ReplicaCore::phase() const { return parts_->replica.phase; }
@@ -319,6 +340,11 @@ size_t ReplicaCore::parked_reads() const { return parts_->readers.parked(); }
 int64_t ReplicaCore::produced_records() const { return parts_->produced_records; }
 bool ReplicaCore::removed() const { return parts_->removes; }
 bool ReplicaCore::closed_uncleanly() const { return parts_->might_lose_tail && !parts_->removes; }
+
+const absl::Status& ReplicaCore::failure() const {
+  const absl::Status& refusal = parts_->replica.refusal;
+  return refusal.ok() && log() != nullptr ? log()->health() : refusal;
+}
 
 uint64_t ReplicaCore::follow_session() const {
   return parts_->follower() != nullptr ? parts_->follower()->session() : 0;

@@ -114,6 +114,12 @@ class ReplicaCore {
   // How far the current round has come. After a restart, it can continue there.
   Offset scrubbed_to() const;
   void ContinueScrubAt(Offset offset);
+  // Starts a maintenance job that verifies about kScrubStepBytes of [from, to), apart from the
+  // rounds of Scrub(), and repairs nothing. PartitionLog::TakeScrub() explains `skips`. False: no
+  // job was started, since the log is busy, has failed, or doesn't have these offsets.
+  bool Verify(Offset from, Offset to, bool skips, const Times& now);
+  // Treats the batch at `at` as a read does that has found it damaged. Does nothing without a role.
+  void RepairAt(Offset at, const Times& now);
   void SetConfig(const ReplicaConfig& config, const Times& now);
   // Applies the current metadata, whose epochs never decrease. While this replica isn't the leader,
   // it refers requests to `leader_address`.
@@ -150,6 +156,10 @@ class ReplicaCore {
   bool truncating() const;          // its maintenance job loads the log again
   bool is_rival() const;            // it has other batches than its leader, in the same epochs
   bool is_dispensable() const;
+  bool maintaining() const;  // a maintenance job is in flight
+  bool repairing() const;    // a repair runs, or waits for other replicas
+  // Why the log didn't open, has failed or is being closed. Otherwise OK.
+  const absl::Status& failure() const;
   // A follower that copies what its leader stores.
   bool copying() const;
   // All replicas are in sync and connected, and no job is running. Until the next event, Maintain()

@@ -341,7 +341,8 @@ void ReplicaParts::Maintain() {
     }
   }
   tier.Report();
-  maintainer.TakeTurn(/*scrubbing=*/replica.job == JobKind::kScrub);
+  maintainer.TakeTurn(
+      /*scrubbing=*/replica.job == JobKind::kScrub || replica.job == JobKind::kVerify);
 }
 
 // ---- opening ----

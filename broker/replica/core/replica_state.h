@@ -33,6 +33,7 @@ enum class JobKind : uint8_t {
   kRoutine,   // checkpoints, compaction, removal of files
   kDeletion,  // moves the log start
   kScrub,
+  kVerify,      // a step of ReplicaCore::Verify(), whose result only the driver uses
   kFill,        // of a hole
   kKeepAside,   // copies what is truncated next
   kTruncation,  // or a reload: nothing else touches the log meanwhile

@@ -51,6 +51,11 @@ class Scrubber {
   // Handles a failed read from `at`: starts a repair if the cause is damage, and returns the status
   // for the reader. Unless `anywhere` is set, the damage is in the segment of `at`.
   absl::Status RepairAfterRead(Offset at, const absl::Status& status, bool anywhere = false);
+  // Does the same for damage at `at` that no client has asked for.
+  void RepairAt(Offset at) {
+    RepairAfterRead(at, DamageAt(at), /*anywhere=*/log().UndecidedAt(at).has_value()).IgnoreError();
+  }
+  bool repairing() const { return is_busy(); }
   void OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request);
   void OnBatchAnswer(BrokerId from, BatchAnswer answer);
   void OnNewFollower();

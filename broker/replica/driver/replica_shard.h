@@ -115,6 +115,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   const std::map<TopicPartitionId, ShardReplicaRef>& replicas() const { return replicas_; }
   bool stopping() const { return stopping_; }
   Times Now() const;
+  // A replica that doesn't exist yet is created only if this broker leads the partition.
+  absl::StatusOr<ShardReplicaRef> FindOrCreate(TopicPartitionId partition);
   // Carries out the core's decisions until there are no more.
   void Drain(const ShardReplicaRef& replica);
   // Deadlines and waiting reads are looked at by then.
@@ -129,7 +131,6 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // For a batch that finds no other space.
   bool TakeReserve(TopicPartitionId partition, std::string_view batch);
   void ProduceHere(TopicPartitionId partition, ProduceCommand command);
-  absl::StatusOr<ReplicaRef> FindOrCreate(TopicPartitionId partition);
   void ReadHere(TopicPartitionId partition, ReadCommand command);
   void CloseFormer(const CatalogTopic& topic, TopicPartitionId partition);
   ReplicaRef Create(const CatalogTopic& topic, PartitionIndex partition);

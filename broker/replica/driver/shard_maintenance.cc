@@ -65,9 +65,14 @@ void ReplicaShard::OnMaintenanceDone(const ReplicaRef& replica, storage::Mainten
   }
   if (compacted.run_ended) counters.Add(Counter::kCompactionRuns);
   const bool has_loaded = job.status().ok() && replica->core.truncating();
+  auto on_verified = std::exchange(replica->on_verified, nullptr);
+  absl::StatusOr<storage::ScrubResult> verified;
+  if (on_verified != nullptr && job.status().ok()) verified = *job.scrubbed();
+  if (on_verified != nullptr && !job.status().ok()) verified = job.status();
   replica->core.OnMaintenanceDone(std::move(job), Now());
   if (has_loaded && replica->core.log()->stats().has_set_aside) NoteTailAside(*replica->core.log());
   Drain(replica);
+  if (on_verified != nullptr) on_verified(replica, verified);
 }
 
 }  // namespace catamaran::broker

@@ -7,6 +7,8 @@
 #include <optional>
 #include <utility>
 
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
 #include "broker/replica/core/replica_core.h"
 #include "broker/replica/driver/losses.h"
 #include "broker/replica/driver/old_read_pace.h"
@@ -53,6 +55,13 @@ struct ShardReplica {
   bool awaits_report = false;
   bool awaits_mark = false;
   std::pair<Offset, Offset> marked{0, 0};  // core.committed_offsets() when it last awaited one
+
+  // ReplicaVerifier's.
+  // Set while the job of ReplicaCore::Verify() is in flight, and called after the core has taken
+  // its end. It must own neither the replica nor the shard.
+  absl::AnyInvocable<void(const ShardReplicaRef&, const absl::StatusOr<storage::ScrubResult>&)>
+      on_verified;
+  int64_t verified_log_id = 0;  // see ReplicaCheck::log_id. 0: no verification has come here yet
 
   // Its current part of the gauges.
   int64_t parked_reads = 0;

@@ -15,6 +15,7 @@ const std::vector<CommandEntry> kCommands = {
     {"topic undelete", New<class TopicUndelete>},
     {"topic purge", New<class TopicPurge>},
     {"topic delete-records", New<class TopicDeleteRecords>},
+    {"topic verify", New<class TopicVerify>},
     {"produce", New<class Produce>},
     {"consume", New<class Consume>},
     {"group", nullptr, "Show consumer groups, and change where they resume",
@@ -100,6 +101,7 @@ const std::vector<CommandEntry> kCommands = {
     {"broker check-restart", New<class BrokerCheckRestart>},
     {"broker decommission", New<class BrokerDecommission>},
     {"broker confirm-clock", New<class BrokerConfirmClock>},
+    {"broker verify", New<class BrokerVerify>},
     {"partition", nullptr, "Show partitions, move them to other brokers, and elect their leaders",
      "  catamaran partition describe --moving\n"
      "  catamaran partition rebalance --dry-run"},

@@ -138,7 +138,7 @@ on standard error: `{"error":{"code","reason","message","hint","metadata"}}`.
 | 7 | not answered in time; the outcome may be unknown |
 | 8 | some of several things failed, or the answer is incomplete |
 | 9 | `table get`: the key doesn't exist |
-| 10 | a check says no: of health, an ACL, a schema, drift, or a `tier` or `mirror` command |
+| 10 | a check says no: of health, an ACL, a schema, drift, stored records, a tier or a mirror |
 | 11 | `table lock`: the lock was lost |
 | 130 | interrupted (Ctrl-C) |
 

@@ -146,6 +146,67 @@ func (RestartObstacleKind) EnumDescriptor() ([]byte, []int) {
 	return file_catamaran_v1_broker_service_proto_rawDescGZIP(), []int{1}
 }
 
+// The result for one replica.
+type ReplicaVerdict int32
+
+const (
+	// A verdict of a newer version. Treat it as REPLICA_VERDICT_UNCHECKED.
+	ReplicaVerdict_REPLICA_VERDICT_UNSPECIFIED ReplicaVerdict = 0
+	// All records were read, and none was damaged.
+	ReplicaVerdict_REPLICA_VERDICT_INTACT ReplicaVerdict = 1
+	// All records were read. Some were damaged, and could be read after a repair.
+	ReplicaVerdict_REPLICA_VERDICT_REPAIRED ReplicaVerdict = 2
+	// Some records are still damaged.
+	ReplicaVerdict_REPLICA_VERDICT_DAMAGED ReplicaVerdict = 3
+	// Not all records were read, or the replica isn't in sync and might lack some.
+	ReplicaVerdict_REPLICA_VERDICT_UNCHECKED ReplicaVerdict = 4
+)
+
+// Enum value maps for ReplicaVerdict.
+var (
+	ReplicaVerdict_name = map[int32]string{
+		0: "REPLICA_VERDICT_UNSPECIFIED",
+		1: "REPLICA_VERDICT_INTACT",
+		2: "REPLICA_VERDICT_REPAIRED",
+		3: "REPLICA_VERDICT_DAMAGED",
+		4: "REPLICA_VERDICT_UNCHECKED",
+	}
+	ReplicaVerdict_value = map[string]int32{
+		"REPLICA_VERDICT_UNSPECIFIED": 0,
+		"REPLICA_VERDICT_INTACT":      1,
+		"REPLICA_VERDICT_REPAIRED":    2,
+		"REPLICA_VERDICT_DAMAGED":     3,
+		"REPLICA_VERDICT_UNCHECKED":   4,
+	}
+)
+
+func (x ReplicaVerdict) Enum() *ReplicaVerdict {
+	p := new(ReplicaVerdict)
+	*p = x
+	return p
+}
+
+func (x ReplicaVerdict) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ReplicaVerdict) Descriptor() protoreflect.EnumDescriptor {
+	return file_catamaran_v1_broker_service_proto_enumTypes[2].Descriptor()
+}
+
+func (ReplicaVerdict) Type() protoreflect.EnumType {
+	return &file_catamaran_v1_broker_service_proto_enumTypes[2]
+}
+
+func (x ReplicaVerdict) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ReplicaVerdict.Descriptor instead.
+func (ReplicaVerdict) EnumDescriptor() ([]byte, []int) {
+	return file_catamaran_v1_broker_service_proto_rawDescGZIP(), []int{2}
+}
+
 // A broker with its numbers of replicas and leaders.
 type BrokerDescription struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1338,6 +1399,384 @@ func (x *ConfirmClockResponse) GetClock() *BrokerClock {
 	return nil
 }
 
+// The replicas to verify. Only resume_token and bytes_per_second can differ between the calls of
+// one verification.
+type VerifyReplicasRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The broker's id.
+	BrokerId *int32 `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3,oneof" json:"broker_id,omitempty"`
+	// Only the replicas of this topic. Empty: all replicas, including those of internal topics and of
+	// the trash.
+	Topic string `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
+	// Only this partition of the topic. Absent: all partitions.
+	Partition *int32 `protobuf:"varint,3,opt,name=partition,proto3,oneof" json:"partition,omitempty"`
+	// How fast the broker reads, at least 1,048,576. 0: 64 MiB per second.
+	BytesPerSecond int64 `protobuf:"varint,4,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
+	// resume_token of the previous answer. Empty: the verification begins.
+	ResumeToken   string `protobuf:"bytes,5,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VerifyReplicasRequest) Reset() {
+	*x = VerifyReplicasRequest{}
+	mi := &file_catamaran_v1_broker_service_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VerifyReplicasRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VerifyReplicasRequest) ProtoMessage() {}
+
+func (x *VerifyReplicasRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_broker_service_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VerifyReplicasRequest.ProtoReflect.Descriptor instead.
+func (*VerifyReplicasRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_broker_service_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *VerifyReplicasRequest) GetBrokerId() int32 {
+	if x != nil && x.BrokerId != nil {
+		return *x.BrokerId
+	}
+	return 0
+}
+
+func (x *VerifyReplicasRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *VerifyReplicasRequest) GetPartition() int32 {
+	if x != nil && x.Partition != nil {
+		return *x.Partition
+	}
+	return 0
+}
+
+func (x *VerifyReplicasRequest) GetBytesPerSecond() int64 {
+	if x != nil {
+		return x.BytesPerSecond
+	}
+	return 0
+}
+
+func (x *VerifyReplicasRequest) GetResumeToken() string {
+	if x != nil {
+		return x.ResumeToken
+	}
+	return ""
+}
+
+// Offsets that a replica can't read.
+type DamagedOffsets struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first one.
+	FirstOffset int64 `protobuf:"varint,1,opt,name=first_offset,json=firstOffset,proto3" json:"first_offset,omitempty"`
+	// The last one.
+	LastOffset    int64 `protobuf:"varint,2,opt,name=last_offset,json=lastOffset,proto3" json:"last_offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DamagedOffsets) Reset() {
+	*x = DamagedOffsets{}
+	mi := &file_catamaran_v1_broker_service_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DamagedOffsets) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DamagedOffsets) ProtoMessage() {}
+
+func (x *DamagedOffsets) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_broker_service_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DamagedOffsets.ProtoReflect.Descriptor instead.
+func (*DamagedOffsets) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_broker_service_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *DamagedOffsets) GetFirstOffset() int64 {
+	if x != nil {
+		return x.FirstOffset
+	}
+	return 0
+}
+
+func (x *DamagedOffsets) GetLastOffset() int64 {
+	if x != nil {
+		return x.LastOffset
+	}
+	return 0
+}
+
+// What the verification of one replica has found.
+type ReplicaVerification struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The topic's name. Empty: the caller can't describe the topic, or it no longer exists.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The topic's id: 16 bytes. Empty if the name is.
+	TopicId []byte `protobuf:"bytes,2,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
+	// The partition's index.
+	Partition int32 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"`
+	// Whether the topic is in the trash.
+	Deleted bool `protobuf:"varint,4,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	// The result.
+	Verdict ReplicaVerdict `protobuf:"varint,5,opt,name=verdict,proto3,enum=catamaran.v1.ReplicaVerdict" json:"verdict,omitempty"`
+	// The first offset that was read. Earlier records were deleted, or are only in the bucket.
+	StartOffset int64 `protobuf:"varint,6,opt,name=start_offset,json=startOffset,proto3" json:"start_offset,omitempty"`
+	// The first offset that wasn't read.
+	NextOffset int64 `protobuf:"varint,7,opt,name=next_offset,json=nextOffset,proto3" json:"next_offset,omitempty"`
+	// The log end offset when this replica's verification began. Later records aren't read.
+	EndOffset int64 `protobuf:"varint,8,opt,name=end_offset,json=endOffset,proto3" json:"end_offset,omitempty"`
+	// Bytes of the intact batches that were read.
+	ReadBytes int64 `protobuf:"varint,9,opt,name=read_bytes,json=readBytes,proto3" json:"read_bytes,omitempty"`
+	// Number of damaged places that the verification has met. A repair continues to the end of its
+	// segment, and the places that it repairs on that way aren't counted.
+	FoundCount int64 `protobuf:"varint,10,opt,name=found_count,json=foundCount,proto3" json:"found_count,omitempty"`
+	// Number of these places that are no longer damaged.
+	RepairedCount int64 `protobuf:"varint,11,opt,name=repaired_count,json=repairedCount,proto3" json:"repaired_count,omitempty"`
+	// Number of offsets that are still damaged.
+	DamagedOffsetCount int64 `protobuf:"varint,12,opt,name=damaged_offset_count,json=damagedOffsetCount,proto3" json:"damaged_offset_count,omitempty"`
+	// The first 100 ranges of these offsets.
+	Damaged []*DamagedOffsets `protobuf:"bytes,13,rep,name=damaged,proto3" json:"damaged,omitempty"`
+	// Why the verification of this replica is incomplete, or what it waits for, for an operator.
+	// Empty: nothing.
+	Problem       string `protobuf:"bytes,14,opt,name=problem,proto3" json:"problem,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplicaVerification) Reset() {
+	*x = ReplicaVerification{}
+	mi := &file_catamaran_v1_broker_service_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplicaVerification) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplicaVerification) ProtoMessage() {}
+
+func (x *ReplicaVerification) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_broker_service_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplicaVerification.ProtoReflect.Descriptor instead.
+func (*ReplicaVerification) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_broker_service_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ReplicaVerification) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *ReplicaVerification) GetTopicId() []byte {
+	if x != nil {
+		return x.TopicId
+	}
+	return nil
+}
+
+func (x *ReplicaVerification) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *ReplicaVerification) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
+func (x *ReplicaVerification) GetVerdict() ReplicaVerdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return ReplicaVerdict_REPLICA_VERDICT_UNSPECIFIED
+}
+
+func (x *ReplicaVerification) GetStartOffset() int64 {
+	if x != nil {
+		return x.StartOffset
+	}
+	return 0
+}
+
+func (x *ReplicaVerification) GetNextOffset() int64 {
+	if x != nil {
+		return x.NextOffset
+	}
+	return 0
+}
+
+func (x *ReplicaVerification) GetEndOffset() int64 {
+	if x != nil {
+		return x.EndOffset
+	}
+	return 0
+}
+
+func (x *ReplicaVerification) GetReadBytes() int64 {
+	if x != nil {
+		return x.ReadBytes
+	}
+	return 0
+}
+
+func (x *ReplicaVerification) GetFoundCount() int64 {
+	if x != nil {
+		return x.FoundCount
+	}
+	return 0
+}
+
+func (x *ReplicaVerification) GetRepairedCount() int64 {
+	if x != nil {
+		return x.RepairedCount
+	}
+	return 0
+}
+
+func (x *ReplicaVerification) GetDamagedOffsetCount() int64 {
+	if x != nil {
+		return x.DamagedOffsetCount
+	}
+	return 0
+}
+
+func (x *ReplicaVerification) GetDamaged() []*DamagedOffsets {
+	if x != nil {
+		return x.Damaged
+	}
+	return nil
+}
+
+func (x *ReplicaVerification) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+// One part of a verification.
+type VerifyReplicasResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The replicas whose verification has ended in this call, at most 1,000. A replica that has left
+	// the broker is missing, unless damage was found in it.
+	Replicas []*ReplicaVerification `protobuf:"bytes,1,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	// The replica with which the next call continues, as far as it was read. Absent if finished.
+	Current *ReplicaVerification `protobuf:"bytes,2,opt,name=current,proto3" json:"current,omitempty"`
+	// For the next call. It stays valid if the broker restarts. Empty if finished.
+	ResumeToken string `protobuf:"bytes,3,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`
+	// Whether no replica is left.
+	Finished      bool `protobuf:"varint,4,opt,name=finished,proto3" json:"finished,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VerifyReplicasResponse) Reset() {
+	*x = VerifyReplicasResponse{}
+	mi := &file_catamaran_v1_broker_service_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VerifyReplicasResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VerifyReplicasResponse) ProtoMessage() {}
+
+func (x *VerifyReplicasResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_broker_service_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VerifyReplicasResponse.ProtoReflect.Descriptor instead.
+func (*VerifyReplicasResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_broker_service_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *VerifyReplicasResponse) GetReplicas() []*ReplicaVerification {
+	if x != nil {
+		return x.Replicas
+	}
+	return nil
+}
+
+func (x *VerifyReplicasResponse) GetCurrent() *ReplicaVerification {
+	if x != nil {
+		return x.Current
+	}
+	return nil
+}
+
+func (x *VerifyReplicasResponse) GetResumeToken() string {
+	if x != nil {
+		return x.ResumeToken
+	}
+	return ""
+}
+
+func (x *VerifyReplicasResponse) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
+}
+
 var File_catamaran_v1_broker_service_proto protoreflect.FileDescriptor
 
 const file_catamaran_v1_broker_service_proto_rawDesc = "" +
@@ -1433,7 +1872,46 @@ const file_catamaran_v1_broker_service_proto_rawDesc = "" +
 	"_broker_id\"a\n" +
 	"\x14ConfirmClockResponse\x12\x18\n" +
 	"\achanged\x18\x01 \x01(\bR\achanged\x12/\n" +
-	"\x05clock\x18\x02 \x01(\v2\x19.catamaran.v1.BrokerClockR\x05clock*d\n" +
+	"\x05clock\x18\x02 \x01(\v2\x19.catamaran.v1.BrokerClockR\x05clock\"\xdb\x01\n" +
+	"\x15VerifyReplicasRequest\x12 \n" +
+	"\tbroker_id\x18\x01 \x01(\x05H\x00R\bbrokerId\x88\x01\x01\x12\x14\n" +
+	"\x05topic\x18\x02 \x01(\tR\x05topic\x12!\n" +
+	"\tpartition\x18\x03 \x01(\x05H\x01R\tpartition\x88\x01\x01\x12(\n" +
+	"\x10bytes_per_second\x18\x04 \x01(\x03R\x0ebytesPerSecond\x12!\n" +
+	"\fresume_token\x18\x05 \x01(\tR\vresumeTokenB\f\n" +
+	"\n" +
+	"_broker_idB\f\n" +
+	"\n" +
+	"_partition\"T\n" +
+	"\x0eDamagedOffsets\x12!\n" +
+	"\ffirst_offset\x18\x01 \x01(\x03R\vfirstOffset\x12\x1f\n" +
+	"\vlast_offset\x18\x02 \x01(\x03R\n" +
+	"lastOffset\"\x84\x04\n" +
+	"\x13ReplicaVerification\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
+	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12\x1c\n" +
+	"\tpartition\x18\x03 \x01(\x05R\tpartition\x12\x18\n" +
+	"\adeleted\x18\x04 \x01(\bR\adeleted\x126\n" +
+	"\averdict\x18\x05 \x01(\x0e2\x1c.catamaran.v1.ReplicaVerdictR\averdict\x12!\n" +
+	"\fstart_offset\x18\x06 \x01(\x03R\vstartOffset\x12\x1f\n" +
+	"\vnext_offset\x18\a \x01(\x03R\n" +
+	"nextOffset\x12\x1d\n" +
+	"\n" +
+	"end_offset\x18\b \x01(\x03R\tendOffset\x12\x1d\n" +
+	"\n" +
+	"read_bytes\x18\t \x01(\x03R\treadBytes\x12\x1f\n" +
+	"\vfound_count\x18\n" +
+	" \x01(\x03R\n" +
+	"foundCount\x12%\n" +
+	"\x0erepaired_count\x18\v \x01(\x03R\rrepairedCount\x120\n" +
+	"\x14damaged_offset_count\x18\f \x01(\x03R\x12damagedOffsetCount\x126\n" +
+	"\adamaged\x18\r \x03(\v2\x1c.catamaran.v1.DamagedOffsetsR\adamaged\x12\x18\n" +
+	"\aproblem\x18\x0e \x01(\tR\aproblem\"\xd3\x01\n" +
+	"\x16VerifyReplicasResponse\x12=\n" +
+	"\breplicas\x18\x01 \x03(\v2!.catamaran.v1.ReplicaVerificationR\breplicas\x12;\n" +
+	"\acurrent\x18\x02 \x01(\v2!.catamaran.v1.ReplicaVerificationR\acurrent\x12!\n" +
+	"\fresume_token\x18\x03 \x01(\tR\vresumeToken\x12\x1a\n" +
+	"\bfinished\x18\x04 \x01(\bR\bfinished*d\n" +
 	"\rRestartMoment\x12\x1e\n" +
 	"\x1aRESTART_MOMENT_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15RESTART_MOMENT_BEFORE\x10\x01\x12\x18\n" +
@@ -1445,7 +1923,13 @@ const file_catamaran_v1_broker_service_proto_rawDesc = "" +
 	",RESTART_OBSTACLE_KIND_PARTITION_LOSES_LEADER\x10\x03\x125\n" +
 	"1RESTART_OBSTACLE_KIND_PARTITION_BELOW_MIN_IN_SYNC\x10\x04\x12,\n" +
 	"(RESTART_OBSTACLE_KIND_BROKER_NOT_SERVING\x10\x05\x12-\n" +
-	")RESTART_OBSTACLE_KIND_REPLICA_NOT_IN_SYNC\x10\x062\xe1\x06\n" +
+	")RESTART_OBSTACLE_KIND_REPLICA_NOT_IN_SYNC\x10\x06*\xa7\x01\n" +
+	"\x0eReplicaVerdict\x12\x1f\n" +
+	"\x1bREPLICA_VERDICT_UNSPECIFIED\x10\x00\x12\x1a\n" +
+	"\x16REPLICA_VERDICT_INTACT\x10\x01\x12\x1c\n" +
+	"\x18REPLICA_VERDICT_REPAIRED\x10\x02\x12\x1b\n" +
+	"\x17REPLICA_VERDICT_DAMAGED\x10\x03\x12\x1d\n" +
+	"\x19REPLICA_VERDICT_UNCHECKED\x10\x042\xc3\a\n" +
 	"\rBrokerService\x12W\n" +
 	"\vListBrokers\x12 .catamaran.v1.ListBrokersRequest\x1a!.catamaran.v1.ListBrokersResponse\"\x03\x90\x02\x01\x12`\n" +
 	"\x0eDescribeBroker\x12#.catamaran.v1.DescribeBrokerRequest\x1a$.catamaran.v1.DescribeBrokerResponse\"\x03\x90\x02\x01\x12R\n" +
@@ -1455,7 +1939,8 @@ const file_catamaran_v1_broker_service_proto_rawDesc = "" +
 	"\x12DecommissionBroker\x12'.catamaran.v1.DecommissionBrokerRequest\x1a(.catamaran.v1.DecommissionBrokerResponse\x12g\n" +
 	"\x12RecommissionBroker\x12'.catamaran.v1.RecommissionBrokerRequest\x1a(.catamaran.v1.RecommissionBrokerResponse\x12]\n" +
 	"\rDescribeClock\x12\".catamaran.v1.DescribeClockRequest\x1a#.catamaran.v1.DescribeClockResponse\"\x03\x90\x02\x01\x12Z\n" +
-	"\fConfirmClock\x12!.catamaran.v1.ConfirmClockRequest\x1a\".catamaran.v1.ConfirmClockResponse\"\x03\x90\x02\x02BW\n" +
+	"\fConfirmClock\x12!.catamaran.v1.ConfirmClockRequest\x1a\".catamaran.v1.ConfirmClockResponse\"\x03\x90\x02\x02\x12`\n" +
+	"\x0eVerifyReplicas\x12#.catamaran.v1.VerifyReplicasRequest\x1a$.catamaran.v1.VerifyReplicasResponse\"\x03\x90\x02\x02BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (
@@ -1470,72 +1955,83 @@ func file_catamaran_v1_broker_service_proto_rawDescGZIP() []byte {
 	return file_catamaran_v1_broker_service_proto_rawDescData
 }
 
-var file_catamaran_v1_broker_service_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_catamaran_v1_broker_service_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_catamaran_v1_broker_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_catamaran_v1_broker_service_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_catamaran_v1_broker_service_proto_goTypes = []any{
 	(RestartMoment)(0),                 // 0: catamaran.v1.RestartMoment
 	(RestartObstacleKind)(0),           // 1: catamaran.v1.RestartObstacleKind
-	(*BrokerDescription)(nil),          // 2: catamaran.v1.BrokerDescription
-	(*RestartObstacle)(nil),            // 3: catamaran.v1.RestartObstacle
-	(*CheckRestartRequest)(nil),        // 4: catamaran.v1.CheckRestartRequest
-	(*CheckRestartResponse)(nil),       // 5: catamaran.v1.CheckRestartResponse
-	(*ListBrokersRequest)(nil),         // 6: catamaran.v1.ListBrokersRequest
-	(*ListBrokersResponse)(nil),        // 7: catamaran.v1.ListBrokersResponse
-	(*DescribeBrokerRequest)(nil),      // 8: catamaran.v1.DescribeBrokerRequest
-	(*DescribeBrokerResponse)(nil),     // 9: catamaran.v1.DescribeBrokerResponse
-	(*DrainBrokerRequest)(nil),         // 10: catamaran.v1.DrainBrokerRequest
-	(*DrainBrokerResponse)(nil),        // 11: catamaran.v1.DrainBrokerResponse
-	(*UndrainBrokerRequest)(nil),       // 12: catamaran.v1.UndrainBrokerRequest
-	(*UndrainBrokerResponse)(nil),      // 13: catamaran.v1.UndrainBrokerResponse
-	(*DecommissionBrokerRequest)(nil),  // 14: catamaran.v1.DecommissionBrokerRequest
-	(*DecommissionBrokerResponse)(nil), // 15: catamaran.v1.DecommissionBrokerResponse
-	(*RecommissionBrokerRequest)(nil),  // 16: catamaran.v1.RecommissionBrokerRequest
-	(*RecommissionBrokerResponse)(nil), // 17: catamaran.v1.RecommissionBrokerResponse
-	(*DescribeClockRequest)(nil),       // 18: catamaran.v1.DescribeClockRequest
-	(*DescribeClockResponse)(nil),      // 19: catamaran.v1.DescribeClockResponse
-	(*ConfirmClockRequest)(nil),        // 20: catamaran.v1.ConfirmClockRequest
-	(*ConfirmClockResponse)(nil),       // 21: catamaran.v1.ConfirmClockResponse
-	(*Broker)(nil),                     // 22: catamaran.v1.Broker
-	(*PartitionHealth)(nil),            // 23: catamaran.v1.PartitionHealth
-	(*BrokerClock)(nil),                // 24: catamaran.v1.BrokerClock
+	(ReplicaVerdict)(0),                // 2: catamaran.v1.ReplicaVerdict
+	(*BrokerDescription)(nil),          // 3: catamaran.v1.BrokerDescription
+	(*RestartObstacle)(nil),            // 4: catamaran.v1.RestartObstacle
+	(*CheckRestartRequest)(nil),        // 5: catamaran.v1.CheckRestartRequest
+	(*CheckRestartResponse)(nil),       // 6: catamaran.v1.CheckRestartResponse
+	(*ListBrokersRequest)(nil),         // 7: catamaran.v1.ListBrokersRequest
+	(*ListBrokersResponse)(nil),        // 8: catamaran.v1.ListBrokersResponse
+	(*DescribeBrokerRequest)(nil),      // 9: catamaran.v1.DescribeBrokerRequest
+	(*DescribeBrokerResponse)(nil),     // 10: catamaran.v1.DescribeBrokerResponse
+	(*DrainBrokerRequest)(nil),         // 11: catamaran.v1.DrainBrokerRequest
+	(*DrainBrokerResponse)(nil),        // 12: catamaran.v1.DrainBrokerResponse
+	(*UndrainBrokerRequest)(nil),       // 13: catamaran.v1.UndrainBrokerRequest
+	(*UndrainBrokerResponse)(nil),      // 14: catamaran.v1.UndrainBrokerResponse
+	(*DecommissionBrokerRequest)(nil),  // 15: catamaran.v1.DecommissionBrokerRequest
+	(*DecommissionBrokerResponse)(nil), // 16: catamaran.v1.DecommissionBrokerResponse
+	(*RecommissionBrokerRequest)(nil),  // 17: catamaran.v1.RecommissionBrokerRequest
+	(*RecommissionBrokerResponse)(nil), // 18: catamaran.v1.RecommissionBrokerResponse
+	(*DescribeClockRequest)(nil),       // 19: catamaran.v1.DescribeClockRequest
+	(*DescribeClockResponse)(nil),      // 20: catamaran.v1.DescribeClockResponse
+	(*ConfirmClockRequest)(nil),        // 21: catamaran.v1.ConfirmClockRequest
+	(*ConfirmClockResponse)(nil),       // 22: catamaran.v1.ConfirmClockResponse
+	(*VerifyReplicasRequest)(nil),      // 23: catamaran.v1.VerifyReplicasRequest
+	(*DamagedOffsets)(nil),             // 24: catamaran.v1.DamagedOffsets
+	(*ReplicaVerification)(nil),        // 25: catamaran.v1.ReplicaVerification
+	(*VerifyReplicasResponse)(nil),     // 26: catamaran.v1.VerifyReplicasResponse
+	(*Broker)(nil),                     // 27: catamaran.v1.Broker
+	(*PartitionHealth)(nil),            // 28: catamaran.v1.PartitionHealth
+	(*BrokerClock)(nil),                // 29: catamaran.v1.BrokerClock
 }
 var file_catamaran_v1_broker_service_proto_depIdxs = []int32{
-	22, // 0: catamaran.v1.BrokerDescription.broker:type_name -> catamaran.v1.Broker
+	27, // 0: catamaran.v1.BrokerDescription.broker:type_name -> catamaran.v1.Broker
 	1,  // 1: catamaran.v1.RestartObstacle.kind:type_name -> catamaran.v1.RestartObstacleKind
-	23, // 2: catamaran.v1.RestartObstacle.partitions:type_name -> catamaran.v1.PartitionHealth
+	28, // 2: catamaran.v1.RestartObstacle.partitions:type_name -> catamaran.v1.PartitionHealth
 	0,  // 3: catamaran.v1.CheckRestartRequest.moment:type_name -> catamaran.v1.RestartMoment
-	3,  // 4: catamaran.v1.CheckRestartResponse.obstacles:type_name -> catamaran.v1.RestartObstacle
-	2,  // 5: catamaran.v1.ListBrokersResponse.brokers:type_name -> catamaran.v1.BrokerDescription
-	2,  // 6: catamaran.v1.DescribeBrokerResponse.broker:type_name -> catamaran.v1.BrokerDescription
-	2,  // 7: catamaran.v1.DrainBrokerResponse.broker:type_name -> catamaran.v1.BrokerDescription
-	2,  // 8: catamaran.v1.UndrainBrokerResponse.broker:type_name -> catamaran.v1.BrokerDescription
-	2,  // 9: catamaran.v1.DecommissionBrokerResponse.broker:type_name -> catamaran.v1.BrokerDescription
-	2,  // 10: catamaran.v1.RecommissionBrokerResponse.broker:type_name -> catamaran.v1.BrokerDescription
-	24, // 11: catamaran.v1.DescribeClockResponse.clock:type_name -> catamaran.v1.BrokerClock
-	24, // 12: catamaran.v1.ConfirmClockResponse.clock:type_name -> catamaran.v1.BrokerClock
-	6,  // 13: catamaran.v1.BrokerService.ListBrokers:input_type -> catamaran.v1.ListBrokersRequest
-	8,  // 14: catamaran.v1.BrokerService.DescribeBroker:input_type -> catamaran.v1.DescribeBrokerRequest
-	10, // 15: catamaran.v1.BrokerService.DrainBroker:input_type -> catamaran.v1.DrainBrokerRequest
-	12, // 16: catamaran.v1.BrokerService.UndrainBroker:input_type -> catamaran.v1.UndrainBrokerRequest
-	4,  // 17: catamaran.v1.BrokerService.CheckRestart:input_type -> catamaran.v1.CheckRestartRequest
-	14, // 18: catamaran.v1.BrokerService.DecommissionBroker:input_type -> catamaran.v1.DecommissionBrokerRequest
-	16, // 19: catamaran.v1.BrokerService.RecommissionBroker:input_type -> catamaran.v1.RecommissionBrokerRequest
-	18, // 20: catamaran.v1.BrokerService.DescribeClock:input_type -> catamaran.v1.DescribeClockRequest
-	20, // 21: catamaran.v1.BrokerService.ConfirmClock:input_type -> catamaran.v1.ConfirmClockRequest
-	7,  // 22: catamaran.v1.BrokerService.ListBrokers:output_type -> catamaran.v1.ListBrokersResponse
-	9,  // 23: catamaran.v1.BrokerService.DescribeBroker:output_type -> catamaran.v1.DescribeBrokerResponse
-	11, // 24: catamaran.v1.BrokerService.DrainBroker:output_type -> catamaran.v1.DrainBrokerResponse
-	13, // 25: catamaran.v1.BrokerService.UndrainBroker:output_type -> catamaran.v1.UndrainBrokerResponse
-	5,  // 26: catamaran.v1.BrokerService.CheckRestart:output_type -> catamaran.v1.CheckRestartResponse
-	15, // 27: catamaran.v1.BrokerService.DecommissionBroker:output_type -> catamaran.v1.DecommissionBrokerResponse
-	17, // 28: catamaran.v1.BrokerService.RecommissionBroker:output_type -> catamaran.v1.RecommissionBrokerResponse
-	19, // 29: catamaran.v1.BrokerService.DescribeClock:output_type -> catamaran.v1.DescribeClockResponse
-	21, // 30: catamaran.v1.BrokerService.ConfirmClock:output_type -> catamaran.v1.ConfirmClockResponse
-	22, // [22:31] is the sub-list for method output_type
-	13, // [13:22] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	4,  // 4: catamaran.v1.CheckRestartResponse.obstacles:type_name -> catamaran.v1.RestartObstacle
+	3,  // 5: catamaran.v1.ListBrokersResponse.brokers:type_name -> catamaran.v1.BrokerDescription
+	3,  // 6: catamaran.v1.DescribeBrokerResponse.broker:type_name -> catamaran.v1.BrokerDescription
+	3,  // 7: catamaran.v1.DrainBrokerResponse.broker:type_name -> catamaran.v1.BrokerDescription
+	3,  // 8: catamaran.v1.UndrainBrokerResponse.broker:type_name -> catamaran.v1.BrokerDescription
+	3,  // 9: catamaran.v1.DecommissionBrokerResponse.broker:type_name -> catamaran.v1.BrokerDescription
+	3,  // 10: catamaran.v1.RecommissionBrokerResponse.broker:type_name -> catamaran.v1.BrokerDescription
+	29, // 11: catamaran.v1.DescribeClockResponse.clock:type_name -> catamaran.v1.BrokerClock
+	29, // 12: catamaran.v1.ConfirmClockResponse.clock:type_name -> catamaran.v1.BrokerClock
+	2,  // 13: catamaran.v1.ReplicaVerification.verdict:type_name -> catamaran.v1.ReplicaVerdict
+	24, // 14: catamaran.v1.ReplicaVerification.damaged:type_name -> catamaran.v1.DamagedOffsets
+	25, // 15: catamaran.v1.VerifyReplicasResponse.replicas:type_name -> catamaran.v1.ReplicaVerification
+	25, // 16: catamaran.v1.VerifyReplicasResponse.current:type_name -> catamaran.v1.ReplicaVerification
+	7,  // 17: catamaran.v1.BrokerService.ListBrokers:input_type -> catamaran.v1.ListBrokersRequest
+	9,  // 18: catamaran.v1.BrokerService.DescribeBroker:input_type -> catamaran.v1.DescribeBrokerRequest
+	11, // 19: catamaran.v1.BrokerService.DrainBroker:input_type -> catamaran.v1.DrainBrokerRequest
+	13, // 20: catamaran.v1.BrokerService.UndrainBroker:input_type -> catamaran.v1.UndrainBrokerRequest
+	5,  // 21: catamaran.v1.BrokerService.CheckRestart:input_type -> catamaran.v1.CheckRestartRequest
+	15, // 22: catamaran.v1.BrokerService.DecommissionBroker:input_type -> catamaran.v1.DecommissionBrokerRequest
+	17, // 23: catamaran.v1.BrokerService.RecommissionBroker:input_type -> catamaran.v1.RecommissionBrokerRequest
+	19, // 24: catamaran.v1.BrokerService.DescribeClock:input_type -> catamaran.v1.DescribeClockRequest
+	21, // 25: catamaran.v1.BrokerService.ConfirmClock:input_type -> catamaran.v1.ConfirmClockRequest
+	23, // 26: catamaran.v1.BrokerService.VerifyReplicas:input_type -> catamaran.v1.VerifyReplicasRequest
+	8,  // 27: catamaran.v1.BrokerService.ListBrokers:output_type -> catamaran.v1.ListBrokersResponse
+	10, // 28: catamaran.v1.BrokerService.DescribeBroker:output_type -> catamaran.v1.DescribeBrokerResponse
+	12, // 29: catamaran.v1.BrokerService.DrainBroker:output_type -> catamaran.v1.DrainBrokerResponse
+	14, // 30: catamaran.v1.BrokerService.UndrainBroker:output_type -> catamaran.v1.UndrainBrokerResponse
+	6,  // 31: catamaran.v1.BrokerService.CheckRestart:output_type -> catamaran.v1.CheckRestartResponse
+	16, // 32: catamaran.v1.BrokerService.DecommissionBroker:output_type -> catamaran.v1.DecommissionBrokerResponse
+	18, // 33: catamaran.v1.BrokerService.RecommissionBroker:output_type -> catamaran.v1.RecommissionBrokerResponse
+	20, // 34: catamaran.v1.BrokerService.DescribeClock:output_type -> catamaran.v1.DescribeClockResponse
+	22, // 35: catamaran.v1.BrokerService.ConfirmClock:output_type -> catamaran.v1.ConfirmClockResponse
+	26, // 36: catamaran.v1.BrokerService.VerifyReplicas:output_type -> catamaran.v1.VerifyReplicasResponse
+	27, // [27:37] is the sub-list for method output_type
+	17, // [17:27] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_broker_service_proto_init() }
@@ -1552,6 +2048,7 @@ func file_catamaran_v1_broker_service_proto_init() {
 	file_catamaran_v1_broker_service_proto_msgTypes[14].OneofWrappers = []any{}
 	file_catamaran_v1_broker_service_proto_msgTypes[16].OneofWrappers = []any{}
 	file_catamaran_v1_broker_service_proto_msgTypes[18].OneofWrappers = []any{}
+	file_catamaran_v1_broker_service_proto_msgTypes[20].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: Types,
@@ -1559,8 +2056,8 @@ func file_catamaran_v1_broker_service_proto_init() {
 			FileRegistry:  Files,
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_broker_service_proto_rawDesc), len(file_catamaran_v1_broker_service_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   20,
+			NumEnums:      3,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -30,6 +30,7 @@ const (
 	BrokerService_RecommissionBroker_FullMethodName = "/catamaran.v1.BrokerService/RecommissionBroker"
 	BrokerService_DescribeClock_FullMethodName      = "/catamaran.v1.BrokerService/DescribeClock"
 	BrokerService_ConfirmClock_FullMethodName       = "/catamaran.v1.BrokerService/ConfirmClock"
+	BrokerService_VerifyReplicas_FullMethodName     = "/catamaran.v1.BrokerService/VerifyReplicas"
 )
 
 // BrokerServiceClient is the client API for BrokerService service.
@@ -73,6 +74,13 @@ type BrokerServiceClient interface {
 	// broker then deletes records by age until its clock is changed or it restarts. Returns the
 	// errors of DescribeClock.
 	ConfirmClock(ctx context.Context, in *ConfirmClockRequest, opts ...grpc.CallOption) (*ConfirmClockResponse, error)
+	// Reads the records of a broker's replicas from its disk, verifies them, and repairs damage from
+	// other replicas. One call works for about a second, and answers within 10 seconds. Repeat it
+	// with resume_token until the answer is finished. The broker reads nothing between two calls.
+	// UNKNOWN_BROKER, UNKNOWN_TOPIC, UNKNOWN_PARTITION, TOPIC_ID_MISMATCH (the topic was recreated
+	// since the first call), LEADER_UNKNOWN (the broker can't be reached), NOT_SUPPORTED (it runs an
+	// older version), LIMIT_EXCEEDED (three replicas in a row made no progress).
+	VerifyReplicas(ctx context.Context, in *VerifyReplicasRequest, opts ...grpc.CallOption) (*VerifyReplicasResponse, error)
 }
 
 type brokerServiceClient struct {
@@ -173,6 +181,16 @@ func (c *brokerServiceClient) ConfirmClock(ctx context.Context, in *ConfirmClock
 	return out, nil
 }
 
+func (c *brokerServiceClient) VerifyReplicas(ctx context.Context, in *VerifyReplicasRequest, opts ...grpc.CallOption) (*VerifyReplicasResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(VerifyReplicasResponse)
+	err := c.cc.Invoke(ctx, BrokerService_VerifyReplicas_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // BrokerServiceServer is the server API for BrokerService service.
 // All implementations must embed UnimplementedBrokerServiceServer
 // for forward compatibility.
@@ -214,6 +232,13 @@ type BrokerServiceServer interface {
 	// broker then deletes records by age until its clock is changed or it restarts. Returns the
 	// errors of DescribeClock.
 	ConfirmClock(context.Context, *ConfirmClockRequest) (*ConfirmClockResponse, error)
+	// Reads the records of a broker's replicas from its disk, verifies them, and repairs damage from
+	// other replicas. One call works for about a second, and answers within 10 seconds. Repeat it
+	// with resume_token until the answer is finished. The broker reads nothing between two calls.
+	// UNKNOWN_BROKER, UNKNOWN_TOPIC, UNKNOWN_PARTITION, TOPIC_ID_MISMATCH (the topic was recreated
+	// since the first call), LEADER_UNKNOWN (the broker can't be reached), NOT_SUPPORTED (it runs an
+	// older version), LIMIT_EXCEEDED (three replicas in a row made no progress).
+	VerifyReplicas(context.Context, *VerifyReplicasRequest) (*VerifyReplicasResponse, error)
 	mustEmbedUnimplementedBrokerServiceServer()
 }
 
@@ -250,6 +275,9 @@ func (UnimplementedBrokerServiceServer) DescribeClock(context.Context, *Describe
 }
 func (UnimplementedBrokerServiceServer) ConfirmClock(context.Context, *ConfirmClockRequest) (*ConfirmClockResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ConfirmClock not implemented")
+}
+func (UnimplementedBrokerServiceServer) VerifyReplicas(context.Context, *VerifyReplicasRequest) (*VerifyReplicasResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method VerifyReplicas not implemented")
 }
 func (UnimplementedBrokerServiceServer) mustEmbedUnimplementedBrokerServiceServer() {}
 func (UnimplementedBrokerServiceServer) testEmbeddedByValue()                       {}
@@ -434,6 +462,24 @@ func _BrokerService_ConfirmClock_Handler(srv interface{}, ctx context.Context, d
 	return interceptor(ctx, in, info, handler)
 }
 
+func _BrokerService_VerifyReplicas_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(VerifyReplicasRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BrokerServiceServer).VerifyReplicas(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: BrokerService_VerifyReplicas_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BrokerServiceServer).VerifyReplicas(ctx, req.(*VerifyReplicasRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // BrokerService_ServiceDesc is the grpc.ServiceDesc for BrokerService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -476,6 +522,10 @@ var BrokerService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ConfirmClock",
 			Handler:    _BrokerService_ConfirmClock_Handler,
+		},
+		{
+			MethodName: "VerifyReplicas",
+			Handler:    _BrokerService_VerifyReplicas_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

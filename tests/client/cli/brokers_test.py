@@ -223,6 +223,44 @@ class TwoBrokers(WithBroker):
         self.run_cli("cluster", "health", "--exit-when-healthy=60s")
         self.assertNotEqual(json.loads(watch.stdout.readline())["findings"], health["findings"])
 
+    def test_verify_repairs_and_says_what_it_could_not(self):
+        def spoil(broker, value):
+            (segment,) = (broker.data / "cars-0").glob("*.log")
+            with segment.open("r+b") as file:
+                file.seek(file.read().index(value))
+                file.write(value.upper())
+
+        def verdicts(*words, code=0):
+            replicas = self.json_of(*words, code=code)["replicas"]
+            return [(each["broker_id"], each["verdict"]) for each in replicas if each["topic"] == "cars"]
+
+        self.run_cli("topic", "create", "cars", "--assignment", "1,2")
+        for value in ("first", "second", "third", "fourth"):
+            self.run_cli("produce", "cars", "--value", value)
+        self.assertRegex(self.run_cli("topic", "verify", "cars").stdout,
+                         rb"2 replicas, .* read: 2 intact, 0 repaired, 0 damaged, 0 unchecked\.\n$")
+        self.run_cli("topic", "verify", "vans", code=3)
+        self.run_cli("topic", "verify", "cars", "--partition", "1", code=3)
+        self.run_cli("topic", "verify", "cars", "--rate", "1", code=2)
+        self.run_cli("broker", "verify", "9", code=3)
+
+        spoil(self.second, b"first")
+        self.assertEqual(verdicts("broker", "verify", "2"), [(2, "repaired")])
+        self.assertEqual(verdicts("topic", "verify", "cars", "--rate", "1MiB"), [(1, "intact"), (2, "intact")])
+
+        self.second.kill()
+        absent = self.json_of("topic", "verify", "cars", "--timeout", "2s", code=8)
+        self.assertFalse(absent["intact"])
+        self.assertEqual([each["verdict"] for each in absent["replicas"]], ["intact", "unchecked"])
+        self.assertEqual([each["broker_id"] for each in absent["failed_brokers"]], [2])
+        self.second.start()
+        self.run_cli("broker", "check-restart", "2", "--after", "--wait=60s")
+
+        for broker in (self.broker, self.second):
+            spoil(broker, b"second")
+        self.assertIn(b"cars-0 on broker 1: The offsets 1 to 1 are damaged.\n",
+                      self.run_cli("topic", "verify", "cars", code=10).stdout)
+
     def test_a_broker_knows_its_own_configuration(self):
         def level():
             settings = self.json_of("config", "get", "broker/2", "limits.calls")["settings"]

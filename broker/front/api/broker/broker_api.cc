@@ -1,4 +1,4 @@
-// BrokerApi, except the calls about clocks.
+// BrokerApi, except the calls about clocks and the verification of replicas.
 #include <string>
 #include <utility>
 

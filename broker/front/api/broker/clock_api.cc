@@ -2,32 +2,12 @@
 #include <utility>
 
 #include "base/error.h"
-#include "base/text.h"
+#include "broker/front/api/broker/forward_to_broker.h"
 #include "broker/front/api/handlers.h"
 #include "broker/front/api/health_convert.h"
-#include "broker/service/access.h"
 #include "broker/service/admin/brokers.h"
 
 namespace catamaran::broker {
-namespace {
-
-template <class Request, class Response>
-void ForwardToBroker(const ServiceContext& context, const CallContext& call, Method method,
-                     BrokerId broker, const Request& request, Reply<Response> reply) {
-  const auto image = ImageFor(context, call.caller, InfoOf(method).operation);
-  const absl::Status known = image.ok() ? FindBroker(**image, broker).status() : image.status();
-  if (!known.ok()) return reply(known);
-  if (!context.router.Forwards(call)) {
-    return reply(
-        MakeError(Reason::kLeaderUnknown,
-                  Cat("The request was for broker ", broker.value(), ", but reached broker ",
-                      context.self.value(), ". Nothing was changed. Retry the request.")));
-  }
-  context.router.Call<Response>(broker, method, call.caller, request,
-                                context.router.DeadlineOf(call, Duration(0)), std::move(reply));
-}
-
-}  // namespace
 
 void BrokerApi::DescribeClock(const CallContext& call, v1::DescribeClockRequest request,
                               Reply<v1::DescribeClockResponse> reply) {

@@ -2153,6 +2153,11 @@ RESTART_OBSTACLE_KIND_PARTITION_LOSES_LEADER: int
 RESTART_OBSTACLE_KIND_PARTITION_BELOW_MIN_IN_SYNC: int
 RESTART_OBSTACLE_KIND_BROKER_NOT_SERVING: int
 RESTART_OBSTACLE_KIND_REPLICA_NOT_IN_SYNC: int
+REPLICA_VERDICT_UNSPECIFIED: int
+REPLICA_VERDICT_INTACT: int
+REPLICA_VERDICT_REPAIRED: int
+REPLICA_VERDICT_DAMAGED: int
+REPLICA_VERDICT_UNCHECKED: int
 
 class BrokerDescription(Message):
     @property
@@ -2410,6 +2415,86 @@ class ConfirmClockResponse(Message):
         *,
         changed: bool | None = ...,
         clock: BrokerClock | None = ...,
+    ) -> None: ...
+
+class VerifyReplicasRequest(Message):
+    _method: str
+    _response: type[VerifyReplicasResponse]
+    _idempotency: str
+    broker_id: int
+    topic: str
+    partition: int
+    bytes_per_second: int
+    resume_token: str
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+        topic: str | None = ...,
+        partition: int | None = ...,
+        bytes_per_second: int | None = ...,
+        resume_token: str | None = ...,
+    ) -> None: ...
+
+class DamagedOffsets(Message):
+    first_offset: int
+    last_offset: int
+    def __init__(
+        self,
+        *,
+        first_offset: int | None = ...,
+        last_offset: int | None = ...,
+    ) -> None: ...
+
+class ReplicaVerification(Message):
+    topic: str
+    topic_id: bytes
+    partition: int
+    deleted: bool
+    verdict: int
+    start_offset: int
+    next_offset: int
+    end_offset: int
+    read_bytes: int
+    found_count: int
+    repaired_count: int
+    damaged_offset_count: int
+    @property
+    def damaged(self) -> RepeatedCompositeFieldContainer[DamagedOffsets]: ...
+    problem: str
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        topic_id: bytes | None = ...,
+        partition: int | None = ...,
+        deleted: bool | None = ...,
+        verdict: int | None = ...,
+        start_offset: int | None = ...,
+        next_offset: int | None = ...,
+        end_offset: int | None = ...,
+        read_bytes: int | None = ...,
+        found_count: int | None = ...,
+        repaired_count: int | None = ...,
+        damaged_offset_count: int | None = ...,
+        damaged: Iterable[DamagedOffsets] | None = ...,
+        problem: str | None = ...,
+    ) -> None: ...
+
+class VerifyReplicasResponse(Message):
+    @property
+    def replicas(self) -> RepeatedCompositeFieldContainer[ReplicaVerification]: ...
+    @property
+    def current(self) -> ReplicaVerification: ...
+    resume_token: str
+    finished: bool
+    def __init__(
+        self,
+        *,
+        replicas: Iterable[ReplicaVerification] | None = ...,
+        current: ReplicaVerification | None = ...,
+        resume_token: str | None = ...,
+        finished: bool | None = ...,
     ) -> None: ...
 
 class ConfigSetting(Message):

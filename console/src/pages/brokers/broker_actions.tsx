@@ -6,6 +6,7 @@ import { Action } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Loaded } from "../../ui/states";
 import { isFenced } from "./broker_table";
+import { VerifyBroker } from "./verify_replicas";
 
 interface Props {
   id: number;
@@ -89,6 +90,9 @@ export function BrokerActions(props: Props) {
   }
   return (
     <>
+      <DialogButton text="Verify replicas">
+        <VerifyBroker id={props.id} />
+      </DialogButton>
       <DialogButton text="Decommission">
         <Decommission {...props} />
       </DialogButton>

@@ -6,6 +6,7 @@ import { link } from "../../lib/route";
 import { DialogButton } from "../../ui/dialog";
 import { Badge, Card } from "../../ui/layout";
 import { PagedTable } from "../../ui/table";
+import { VerifyTopic } from "../brokers/verify_replicas";
 import { MoveButton } from "./move_partition";
 import { TierBadge, tierColumns } from "./tier";
 import { RepairTier, VerifyTier } from "./tier_jobs";
@@ -41,11 +42,17 @@ export function Partitions({ topic, tier }: { topic: Topic; tier?: TieredTopic }
   return (
     <Card
       actions={
-        tier &&
         canAlter && (
-          <DialogButton text="Verify bucket">
-            <VerifyTier tier={tier} />
-          </DialogButton>
+          <>
+            <DialogButton text="Verify replicas">
+              <VerifyTopic topic={topic} />
+            </DialogButton>
+            {tier && (
+              <DialogButton text="Verify bucket">
+                <VerifyTier tier={tier} />
+              </DialogButton>
+            )}
+          </>
         )
       }
     >

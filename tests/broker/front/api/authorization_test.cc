@@ -293,7 +293,7 @@ TEST_F(AuthorizationTest, AHiddenTopicShowsInNoGroupAndNoList) {
     };
     for (Method method : {Method::kFetchOffsets, Method::kDescribeGroup, Method::kListReplicaSizes,
                           Method::kDiagnoseCluster, Method::kWatchMetadata, Method::kGetActivity,
-                          Method::kListSubjects, Method::kListSchemas}) {
+                          Method::kListSubjects, Method::kListSchemas, Method::kVerifyReplicas}) {
       const std::string answer =
           Ask(method, method == Method::kWatchMetadata ? after_now : kValidRequests.at(method));
       EXPECT_FALSE(IsDenial(answer)) << InfoOf(method).full_name;
@@ -307,6 +307,21 @@ TEST_F(AuthorizationTest, AHiddenTopicShowsInNoGroupAndNoList) {
           "group: 'readers' member_id: 'm' subscription { topic_pattern: 'c.*' }")));
   EXPECT_GT(joined.member_epoch(), 0);
   EXPECT_EQ(joined.assignment().topics_size(), 0);
+}
+
+TEST_F(AuthorizationTest, AHiddenTopicIsVerifiedOnlyWithItsWholeBroker) {
+  CreateTopicAndGroup();
+  broker_.authorizer.denies = [](const Right& right) {
+    return std::get<std::string>(right) == "cars";
+  };
+  EXPECT_TRUE(IsDenial(Ask(Method::kVerifyReplicas, "broker_id: 0 topic: 'cars'")));
+  v1::VerifyReplicasResponse response;
+  ASSERT_TRUE(response.ParseFromString(Ask(Method::kVerifyReplicas, "broker_id: 0")));
+  int hidden = 0;
+  for (const v1::ReplicaVerification& replica : response.replicas()) {
+    if (replica.topic().empty() && replica.read_bytes() > 0) ++hidden;
+  }
+  EXPECT_EQ(hidden, 1);
 }
 
 TEST_F(AuthorizationTest, AStreamEndsWhenItsRightIsTakenAway) {

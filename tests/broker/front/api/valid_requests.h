@@ -70,6 +70,7 @@ inline const std::map<Method, std::string> kValidRequests = {
     {Method::kRecommissionBroker, "broker_id: 0"},
     {Method::kDescribeClock, "broker_id: 7"},
     {Method::kConfirmClock, "broker_id: 0"},
+    {Method::kVerifyReplicas, "broker_id: 0"},
     {Method::kGetClusterConfig, ""},
     {Method::kUpdateClusterConfig, "set_configs { key: 'log.level' value: 'error' }"},
     {Method::kGetBrokerConfig, "broker_id: 0"},
