@@ -174,7 +174,8 @@ const StoredObject* Salvage::Choose(const StoredObjects& unproven) const {
 
 // An orphan has only committed records, but an election can have replaced them. So the epoch counts
 // first, as it does for the head of a restore. The object's manifest then names the earlier ones.
-// None counts if a later leader has uploaded some of its offsets, even if that object is unusable.
+// None counts if a later leader has uploaded some of the offsets that it would give, even if that
+// object is unusable.
 const StoredObject* Salvage::NewestUnrefuted(const StoredObjects& unproven) const {
   const StoredObject* newest = nullptr;
   for (const StoredObject& each : unproven) {
@@ -183,8 +184,9 @@ const StoredObject* Salvage::NewestUnrefuted(const StoredObjects& unproven) cons
   }
   if (newest == nullptr) return nullptr;
   const ObjectName& name = newest->name;
-  const bool is_outdated = absl::c_any_of(*objects_, [&name](const StoredObject& other) {
-    return other.name.epoch > name.epoch && Overlaps(other.name, name.base, name.end);
+  const Offset needed_to = std::min(name.end, items_.front().end());
+  const bool is_outdated = absl::c_any_of(*objects_, [&](const StoredObject& other) {
+    return other.name.epoch > name.epoch && Overlaps(other.name, name.base, needed_to);
   });
   return is_outdated ? nullptr : newest;
 }

@@ -80,5 +80,12 @@ TEST(TierRivalsTest, TheLatestLeaderStandsInForDeletedRecordsUnlessAForkIsKnown)
   EXPECT_EQ(StandInForDeleted(objects, trust), 0u) << "a fork is known";
 }
 
+// A repair's object begins at the start, which can be within an upload.
+TEST(TierRivalsTest, ALaterLeaderOutdatesNoObjectBehindTheDeletedRecords) {
+  const Trust trust{
+      .unproven_below = Offset(60), .unrivaled_from = Offset(0), .deleted_below = Offset(40)};
+  EXPECT_EQ(StandInForDeleted({Listed(0, 50, 1, 5, 1)}, trust), 5u);
+}
+
 }  // namespace
 }  // namespace catamaran::broker::tier
