@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "migrate/plain_scan.h"
 #include "migrate/votes.h"
-#include "storage/log/recovery_scan.h"
+#include "storage/recovery/scan.h"
 #include "storage/segment/checkpoint_file.h"
 
 namespace catamaran::migrate {

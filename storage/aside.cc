@@ -107,7 +107,7 @@ absl::Status MarkAsRival(FileSystem& fs, const std::string& directory) {
 
 absl::Status MoveLogAside(FileSystem& fs, const std::string& name) {
   CATAMARAN_ASSIGN_OR_RETURN(const std::string place, MakePlaceAside(fs, name));
-  CATAMARAN_RETURN_IF_ERROR(RemoveLogDirectory(fs, place));
+  CATAMARAN_RETURN_IF_ERROR(DestroyLogDirectory(fs, place, Cause::kUnfinished));
   CATAMARAN_RETURN_IF_ERROR(fs.Rename(name, place));
   CATAMARAN_RETURN_IF_ERROR(fs.SyncDirectory(ParentDirectory(place)));
   return fs.SyncDirectory("");

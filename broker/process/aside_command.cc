@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 
 #include "base/error.h"
 #include "base/text.h"
@@ -13,6 +14,7 @@
 #include "storage/aside_log.h"
 #include "storage/log/inspection.h"
 #include "storage/log/partition_log.h"
+#include "storage/log/torn_ends.h"
 
 namespace catamaran::broker {
 namespace {
@@ -24,7 +26,8 @@ constexpr char kAsideHelp[] = R"(Usage: catamarand aside list DATA_DIRECTORY
 A broker sets committed data aside if the rest of the cluster lacks it. The broker can be running
 meanwhile. Run these commands as its user.
 
-  list     Prints the directory and the offsets of each log that was set aside.
+  list     Prints the directory and the offsets of each log that was set aside, and the torn
+           ends that starts have cut off other logs. Those raise no alarm.
   read     Prints the records of one of these logs as JSON lines, for 'catamaran produce --json'.
            Leaves out transactions that the log shows as aborted. Names damaged offsets.
            A log for which 'list' shows no offsets needs 'catamarand inspect-log' instead.
@@ -112,18 +115,36 @@ absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
                    Cat("The offsets ", damaged, " are damaged. All other records were printed."));
 }
 
+absl::StatusOr<std::string> DescribeTornEnds(FileSystem& fs, const std::string& data) {
+  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> entries, fs.List(""));
+  std::string text;
+  for (const FileInfo& entry : entries) {
+    if (!entry.is_directory) continue;
+    std::set<int32_t> numbers;
+    // A running broker can remove the directory, and `lost+found` can't be read.
+    const auto files = storage::ListTornFiles(fs, entry.name);
+    for (const storage::TornFile& file : files.value_or(std::vector<storage::TornFile>()))
+      numbers.insert(file.number);
+    for (const int32_t number : numbers) {
+      text += Cat(data, "/", entry.name,
+                  "  a torn end. 'catamarand inspect-log' reads it with --torn ", number, ".\n");
+    }
+  }
+  return text;
+}
+
 absl::Status PrintAside(const std::string& data, std::FILE* out) {
   CATAMARAN_ASSIGN_OR_RETURN(const auto fs, OpenData(data));
   CATAMARAN_ASSIGN_OR_RETURN(const storage::Aside aside, storage::ListAside(*fs));
-  if (aside.logs.empty()) return PrintOutput("No records are set aside.\n", out);
-  std::string text;
+  std::string text = aside.logs.empty() ? "No records are set aside.\n" : "";
   for (const storage::AsideLog& log : aside.logs) {
     text += Cat(data, "/", log.directory, "  ",
                 log.damage.ok() ? Cat("offsets ", log.start.value(), " to ", log.end.value() - 1)
                                 : std::string(log.damage.message()),
                 "\n");
   }
-  return PrintOutput(text, out);
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string torn, DescribeTornEnds(*fs, data));
+  return PrintOutput(text + torn, out);
 }
 
 absl::Status ConfirmLoss(const std::string& data, std::FILE* out) {

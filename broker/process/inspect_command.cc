@@ -28,6 +28,8 @@ aside. Prints its files, offsets and leader epochs, and all damage. Never change
   --from OFFSET      The first record to print (default: the log start offset).
   --to OFFSET        The last record to print (default: the log's last one).
   --all              Also prints aborted transactions, markers and refuted batches.
+  --torn NUMBER      Reads the files *.NUMBER.torn instead of the segments: the bytes that a start
+                     has cut off the log's end. The bytes before the cut show as damaged.
   --topic-id ID      Whose the segments are (default: as the directory's files say).
   --partition N      The same for the partition.
 
@@ -68,6 +70,9 @@ absl::Status SetInspectFlag(std::string_view flag, std::string_view value, Inspe
     into->from = Offset(number);
   } else if (flag == "--to") {
     into->to = Offset(std::min(number, INT64_MAX - 1) + 1);
+  } else if (flag == "--torn") {
+    into->hints.torn_end = static_cast<int32_t>(std::clamp<int64_t>(number, 0, INT32_MAX));
+    return require(number > 0, "the number in the file's name, such as 1");
   } else if (flag == "--partition") {
     if (number > INT32_MAX) number = -1;
     into->hints.partition = PartitionIndex(static_cast<int32_t>(number));
@@ -164,7 +169,7 @@ std::string LineOfRange(const storage::InspectedRange& range) {
                          ? Cat("offsets ", begin.offset.value(), " to ", end.offset.value() - 1)
                          : Cat("at offset ", begin.offset.value());
   if (segment.files != nullptr) {
-    line += Cat(", ", SegmentFileName(segment.files->name, storage::kLogSuffix),
+    line += Cat(", ", std::filesystem::path(segment.files->log.path()).filename().string(),
                 end.position > begin.position
                     ? Cat(", bytes ", begin.position, " to ", end.position - 1)
                     : Cat(", at byte ", begin.position));
@@ -279,6 +284,10 @@ absl::Status RunInspectCommand(const std::vector<std::string>& arguments, std::F
   }
   FileSystem& fs = *view;
   auto log = storage::InspectLog(fs, path.filename(), parsed.hints);
+  if (absl::IsNotFound(log.status()) && parsed.hints.torn_end > 0) {
+    return InspectUsage(
+        Cat("'", parsed.directory, "' has no file *.", parsed.hints.torn_end, ".torn."));
+  }
   if (!log.ok()) return absl::IsNotFound(log.status()) ? no_log : log.status();
 
   if (not_before > log->start) parsed.from = not_before;

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/log/log_state.h"
+#include "storage/segment/destruction.h"
 
 namespace catamaran::storage {
 namespace {
@@ -78,7 +79,7 @@ absl::Status SegmentWriter::Finish() {
 }
 
 void RemoveUnfinished(const SegmentFiles& files) {
-  files.fs.Remove(Cat(files.log.path(), kUnfinishedSuffix)).IgnoreError();
+  Destroy(files.fs, Cat(files.log.path(), kUnfinishedSuffix), Cause::kUnfinished).IgnoreError();
 }
 
 }  // namespace catamaran::storage

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/retention.h"
+#include "storage/log/torn_ends.h"
 
 namespace catamaran::storage {
 namespace {
@@ -482,7 +483,8 @@ absl::Status WriteJob::State::PrepareDirectory() {
 
 absl::Status WriteJob::State::WriteExtent(Extent& extent) {
   if (extent.create && !extent.is_created) {
-    CATAMARAN_RETURN_IF_ERROR(extent.files->log.Create());
+    CATAMARAN_RETURN_IF_ERROR(CreateSegment(*extent.files));
+    extent.is_created = true;
     // Syncs the name before anything in the file can count as durable.
     CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(directory));
   }
@@ -501,7 +503,7 @@ absl::Status WriteJob::State::Write() {
     if (!extent.create) {
       CATAMARAN_RETURN_IF_ERROR(extent.files->log.EnsureOpen());
     } else if (extents_begun == 0) {
-      const absl::Status made = extent.files->log.Create();
+      const absl::Status made = CreateSegment(*extent.files);
       if (ReasonOf(made) == Reason::kLimitExceeded) return made;
     }
     extents_begun = i + 1;
@@ -517,10 +519,13 @@ absl::Status WriteJob::State::Undo() {
     SegmentFiles& files = *extents[i].files;
     if (extents[i].create) {
       files.log.CloseWhenIdle();
-      CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files.log.path()));
+      const bool is_foreign =
+          !extents[i].is_created && fs->Stat(files.log.path()).value_or(FileInfo()).size > 0;
+      if (is_foreign) continue;
+      CATAMARAN_RETURN_IF_ERROR(Destroy(*fs, files.log.path(), Cause::kUnfinished));
       CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(directory));
     } else {
-      CATAMARAN_RETURN_IF_ERROR(CutSegment(files, extents[i].position));
+      CATAMARAN_RETURN_IF_ERROR(CutSegment(files, extents[i].position, Cause::kUnfinished));
     }
   }
   return absl::OkStatus();

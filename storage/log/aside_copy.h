@@ -15,6 +15,10 @@ namespace catamaran::storage {
 // Call it first. Otherwise each try of a large copy would fill the disk for all other logs.
 absl::Status CheckRoomForCopy(FileSystem& fs, uint64_t bytes);
 
+// Into a new file, at the same positions, and syncs it. A bad sector becomes zeros. Blocking.
+absl::Status CopyBytes(FileSystem& fs, PooledFile& from, const std::string& path, uint64_t at,
+                       uint64_t end);
+
 struct AsideCopy {
   // Blocking. A failure leaves no copy.
   absl::Status Write(FileSystem& fs, const LogIdentity& of) const;

@@ -308,7 +308,7 @@ absl::Status MaintenanceJob::State::RunSwap() {
     RemoveUnfinished(*swap.made.files);
     // If the log continued with the new files beside the old ones, a scan without a checkpoint
     // would use them. The next start would remove them, since no checkpoint names them.
-    const absl::Status removed = RemoveInOrder(*swap.made.files);
+    const absl::Status removed = RemoveInOrder(*swap.made.files, Cause::kUnfinished);
     if (named && !removed.ok()) {
       changed_nothing = false;
       return MakeError(Reason::kStorageFailed, std::string(removed.message()));
@@ -358,7 +358,7 @@ absl::Status MaintenanceJob::State::RemoveSwapped(const SegmentSwap& swap) {
   for (const auto& files : swap.old) {
     CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, files->log.Size());
     progress.bytes_freed += static_cast<int64_t>(size);
-    CATAMARAN_RETURN_IF_ERROR(RemoveSegment(*files));
+    CATAMARAN_RETURN_IF_ERROR(DestroySegment(*files, Cause::kCompacted));
   }
   progress.bytes_freed -= static_cast<int64_t>(swap.made.bytes);
   return fs->SyncDirectory(identity.directory);

@@ -6,12 +6,12 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "storage/log/log_impl.h"
-#include "storage/log/recovery.h"
+#include "storage/recovery/recovery.h"
 
 namespace catamaran::storage {
 
-absl::Status CutSegment(SegmentFiles& files, uint64_t bytes) {
-  CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(bytes));
+absl::Status CutSegment(SegmentFiles& files, uint64_t bytes, Cause cause) {
+  CATAMARAN_RETURN_IF_ERROR(Destroy(files.log, bytes, cause));
   return files.log.SyncData();
 }
 
@@ -41,8 +41,8 @@ absl::Status MaintenanceJob::State::LoadAgain(Offset synced_before) {
 
 // Each removal is synced before the next one. Otherwise a power failure could bring back a later
 // segment, and the one before it would seem to be lost.
-absl::Status MaintenanceJob::State::RemoveInOrder(SegmentFiles& files) const {
-  CATAMARAN_RETURN_IF_ERROR(RemoveSegment(files));
+absl::Status MaintenanceJob::State::RemoveInOrder(SegmentFiles& files, Cause why) const {
+  CATAMARAN_RETURN_IF_ERROR(DestroySegment(files, why));
   return fs->SyncDirectory(identity.directory);
 }
 
@@ -62,14 +62,14 @@ absl::Status MaintenanceJob::State::RunReset() {
   CATAMARAN_RETURN_IF_ERROR(RemoveCheckpoints());
   in_pieces |= !to_remove.empty();
   for (size_t i = to_remove.size(); i-- > 0;) {
-    CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(*to_remove[i]));
+    CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(*to_remove[i], cause));
   }
   // Also removes files that a failed compaction might have left, which the log doesn't know about.
   CATAMARAN_ASSIGN_OR_RETURN(const auto listing, fs->List(identity.directory));
   for (const FileInfo& file : listing) {
     for (std::string_view suffix : kSegmentSuffixes) {
       if (!ParseSegmentFileName(file.name, suffix).has_value()) continue;
-      CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, PathIn(identity, file.name)));
+      CATAMARAN_RETURN_IF_ERROR(Destroy(*fs, PathIn(identity, file.name), cause));
     }
   }
   CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
@@ -128,21 +128,19 @@ absl::Status MaintenanceJob::State::RunTruncate() {
   for (size_t i = to_sync.size(); i-- > 0;) {
     SegmentFiles& files = *to_sync[i];
     if (files.name.base >= end) {
-      CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(files));
+      CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(files, cause));
       continue;
     }
     if (cut.offset <= log_start) {
       // Nothing readable is left: the log starts over at its log start offset.
       if (has_checkpoint) CATAMARAN_RETURN_IF_ERROR(RemoveCheckpoints());
       has_checkpoint = false;
-      CATAMARAN_RETURN_IF_ERROR(RemoveSegment(files));
+      CATAMARAN_RETURN_IF_ERROR(DestroySegment(files, cause));
       continue;
     }
     // These index the previous content. The segment might be finished again without new ones.
-    for (std::string_view suffix : {kIndexSuffix, kTimeIndexSuffix, kAbortedSuffix}) {
-      CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files.PathOf(suffix)));
-    }
-    CATAMARAN_RETURN_IF_ERROR(CutSegment(files, cut.position));
+    CATAMARAN_RETURN_IF_ERROR(RemoveIndexes(files));
+    CATAMARAN_RETURN_IF_ERROR(CutSegment(files, cut.position, cause));
     break;
   }
   CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
@@ -167,32 +165,7 @@ void MaintenanceJob::State::CloseRemoved() {
 
 absl::Status MaintenanceJob::State::RunDelete() {
   CloseRemoved();
-  return RemoveLogDirectory(*fs, identity.directory);
-}
-
-// From the last segment to the first, so that the remains after a crash have no gap.
-absl::Status EmptyLogDirectory(FileSystem& fs, const std::string& directory) {
-  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> listing, fs.List(directory));
-  for (auto it = listing.rbegin(); it != listing.rend(); ++it) {
-    if (it->name == kTopicIdFile) continue;
-    CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(fs, Cat(directory, "/", it->name)));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status RemoveEmptiedDirectory(FileSystem& fs, const std::string& directory) {
-  CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(fs, Cat(directory, "/", kTopicIdFile)));
-  return fs.RemoveDirectory(directory);
-}
-
-// The identity is removed last, so that the remains after a crash can still be identified.
-absl::Status RemoveLogDirectory(FileSystem& fs, const std::string& directory) {
-  const absl::Status emptied = EmptyLogDirectory(fs, directory);
-  if (absl::IsNotFound(emptied)) return absl::OkStatus();
-  CATAMARAN_RETURN_IF_ERROR(emptied);
-  CATAMARAN_RETURN_IF_ERROR(fs.SyncDirectory(directory));
-  CATAMARAN_RETURN_IF_ERROR(RemoveEmptiedDirectory(fs, directory));
-  return fs.SyncDirectory(ParentDirectory(directory));
+  return DestroyLogDirectory(*fs, identity.directory, Cause::kUnassigned);
 }
 
 absl::StatusOr<std::optional<TopicPartitionId>> ReadLogDirectoryIdentity(

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "storage/log/log_impl.h"
-#include "storage/log/recovery.h"
+#include "storage/log/torn_ends.h"
 #include "storage/segment/remains.h"
 #include "storage/segment/stored_batches.h"
 
@@ -106,7 +106,8 @@ bool StartsLog(const LogHole& hole, Offset log_start) {
 }  // namespace
 
 bool PartitionLog::is_cut() const { return impl_->state.is_cut; }
-void PartitionLog::ForgetCut() {
+void PartitionLog::ForgetCut(bool with_torn_end) {
+  if (with_torn_end && is_cut()) impl_->stale_torn_end = impl_->state.batchless_torn_end;
   impl_->has_stale_cut_file |= std::exchange(impl_->state.is_cut, false);
 }
 LogMark PartitionLog::once_committed() const { return impl_->state.once_committed; }
@@ -172,14 +173,14 @@ absl::Status MaintenanceJob::State::RunFillHole() {
   if (size == 0 || !fits) return DoesNotFitHole(identity, hole);
   if (is_renamed) {
     in_pieces = true;
-    CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(*files));
+    CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(*files, Cause::kNoBatch));
     files = std::make_shared<SegmentFiles>(*fs, identity.directory, filling.base);
-    CATAMARAN_RETURN_IF_ERROR(files->log.Create());
+    CATAMARAN_RETURN_IF_ERROR(CreateSegment(*files));
     CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
   }
   CATAMARAN_RETURN_IF_ERROR(OverwriteDamage(files->log, hole.position, stored.log));
   if (is_last && hole.ends_segment) {
-    CATAMARAN_RETURN_IF_ERROR(files->log.Truncate(hole.position + size));
+    CATAMARAN_RETURN_IF_ERROR(Destroy(files->log, hole.position + size, Cause::kNoBatch));
   }
   CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
   hole.from = is_renamed ? hole.to : filling.next;  // the reload finds what is still missing

@@ -9,8 +9,9 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/log/log_state.h"
-#include "storage/log/recovery_rules.h"
-#include "storage/log/recovery_scan.h"
+#include "storage/log/torn_ends.h"
+#include "storage/recovery/rules.h"
+#include "storage/recovery/scan.h"
 
 namespace catamaran::storage {
 namespace {
@@ -28,10 +29,16 @@ class LogInspector {
     ReadIdentity(hints);
     ReadBounds();
     if (proven_salt_.has_value()) salts_.push_back(*proven_salt_);
-    CATAMARAN_ASSIGN_OR_RETURN(const std::vector<SegmentView> segments, ListSegments());
-    if (segments.empty() && log_.files.empty()) return absl::NotFoundError("There is no log.");
+    CATAMARAN_ASSIGN_OR_RETURN(const std::vector<SegmentView> segments,
+                               ListSegments(hints.torn_end));
+    if (segments.empty() && (log_.files.empty() || hints.torn_end > 0))
+      return absl::NotFoundError("There is no log.");
     if (!Has(kTopicIdFile)) Note(kTopicIdFile, "is missing", /*is_damaged=*/true);
     reached_ = log_.start;
+    if (hints.torn_end > 0) {  // the log has gone on without these batches
+      log_.is_rival = true;
+      reached_ = known_end_ = segments.front().base();
+    }
     if (!segments.empty()) CATAMARAN_RETURN_IF_ERROR(Scan(segments));
     AddMissingBefore(known_end_);
     if (has_seals_ && !Has(kHistoryFile)) Note(kHistoryFile, "is missing", /*is_damaged=*/true);
@@ -41,7 +48,7 @@ class LogInspector {
     if (other_owner_.has_value() && !hints.topic.has_value() && !HasProvenBatch(log_)) {
       auto other = LogInspector(fs_, directory_)
                        .Run({other_owner_->topic, hints.partition.value_or(other_owner_->partition),
-                             hints.salt});
+                             hints.salt, hints.torn_end});
       if (other.ok() && HasProvenBatch(*other)) return other;
     }
     return std::move(log_);
@@ -162,17 +169,20 @@ class LogInspector {
   // ---- the segments ----
 
   // The newest generation of each.
-  absl::StatusOr<std::vector<SegmentView>> ListSegments() const {
+  absl::StatusOr<std::vector<SegmentView>> ListSegments(int32_t torn_end) {
+    const std::string suffix = torn_end > 0 ? TornSuffix(torn_end) : std::string(kLogSuffix);
     const LogKey key{log_.partition, salts_.empty() ? 0 : salts_.back()};
     CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> listing, fs_.List(directory_));
     std::map<SegmentName, uint64_t> sizes;
     for (const FileInfo& file : listing) {
-      if (const auto name = ParseSegmentFileName(file.name, kLogSuffix)) sizes[*name] = file.size;
+      if (const auto name = ParseSegmentFileName(file.name, suffix)) sizes[*name] = file.size;
+      if (const auto torn = ParseTornFileName(file.name); torn.has_value() && torn_end == 0)
+        Note(file.name, Cat("a start has cut these bytes off the log; see --torn ", torn->number));
     }
     std::vector<SegmentView> segments;
     for (const auto& [name, size] : sizes) {
       if (!segments.empty() && segments.back().files->name.base == name.base) segments.pop_back();
-      segments.push_back({.files = std::make_shared<SegmentFiles>(fs_, directory_, name),
+      segments.push_back({.files = std::make_shared<SegmentFiles>(fs_, directory_, name, suffix),
                           .key = key,
                           .bytes = size,
                           .purpose = SegmentView::Purpose::kRecovery});
@@ -185,11 +195,11 @@ class LogInspector {
   absl::StatusOr<std::vector<Found>> Find(const std::vector<SegmentView>& segments,
                                           const IndexEntry& from) {
     CATAMARAN_ASSIGN_OR_RETURN(const LogScan scan, ScanLog(segments, from, history_));
-    for (const Surplus& each : scan.surplus) {
-      if (each.kind == Surplus::Kind::kCopy) continue;
-      Note(SegmentFileName(each.files->name, kLogSuffix),
-           Cat("overlaps another segment; its batches from offset ",
-               each.batches.front().begin.offset.value(), " on aren't shown"),
+    for (const Stray& stray : scan.strays) {
+      Note(SegmentFileName(stray.files->name, kLogSuffix),
+           stray.cut_at.has_value() ? Cat("overlaps another segment; its batches from byte ",
+                                          *stray.cut_at, " on aren't shown")
+                                    : "overlaps another segment; its batches aren't shown",
            /*is_damaged=*/true);
     }
     std::vector<Found> found;

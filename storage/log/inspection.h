@@ -20,6 +20,7 @@ struct InspectionHints {
   std::optional<TopicId> topic;  // both override what the files say
   std::optional<PartitionIndex> partition;
   std::optional<uint32_t> salt;  // of the data directory
+  int32_t torn_end = 0;          // above 0: that one (torn_ends.h) takes the place of the segments
 };
 
 struct InspectedFile {

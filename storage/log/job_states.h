@@ -2,7 +2,6 @@
 // runs the job, and the shard reads the result.
 #pragma once
 
-#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,7 +38,7 @@ struct WriteJob::State {
   struct Extent {
     std::shared_ptr<SegmentFiles> files;
     bool create = false;
-    bool is_created = false;  // by ShareSyncs()
+    bool is_created = false;  // by ShareSyncs() or Run()
     uint64_t position = 0;    // in the log file
     uint64_t bytes = 0;
     std::vector<std::string_view> parts;  // into `batches`
@@ -85,8 +84,6 @@ struct WriteJob::State {
   absl::Status Undo();
 };
 
-inline constexpr size_t kStrayCandidatesMax = 16;
-
 struct ReadJob::State {
   absl::Status refusal;  // it's the job's result, so that the replica treats it as any damage
 
@@ -102,8 +99,6 @@ struct ReadJob::State {
   Offset limit{0};
   size_t max_bytes = 0;
   int64_t bytes_behind = 0;
-  bool tries_strays = false;  // at damage: segments that the log doesn't know
-  std::array<Offset, kStrayCandidatesMax> known_before;  // the log's own, before `segment`
   // If the read lists aborted transactions: those that the shard had in memory and that might
   // overlap it, and whether the segment's file has more.
   std::vector<AbortedTransaction> aborted;
@@ -120,7 +115,6 @@ struct ReadJob::State {
   ReadResult Collect(SegmentCursor& cursor) const;
   absl::StatusOr<ReadResult> ReadSegment();
   absl::StatusOr<ReadResult> ReadFrom(const IndexEntry& place) const;
-  std::optional<ReadResult> ReadStray(Offset base) const;
 };
 
 struct MaintenanceJob::State {
@@ -177,6 +171,12 @@ struct MaintenanceJob::State {
   std::vector<DeletedSegment> deleted;
   bool directory_ready = true;
 
+  // The torn ends to remove: for kMoveLogStart those of the segments below an offset, and for
+  // kForgetCut that with a number.
+  Offset torn_before{0};
+  int32_t torn_end = 0;
+
+  Cause cause = Cause::kReplaced;  // of kTruncate and kReset
   // kTruncate, kReset, kReload.
   std::optional<LogState> reloaded;
   // kScrub. For kTruncate, the last records that stay; null if none does.
@@ -204,11 +204,12 @@ struct MaintenanceJob::State {
   absl::Status SyncForCheckpoint();
   absl::Status KeepOlderCheckpoint();
   absl::Status RunCheckpoint(std::string_view name);
+  void RemoveTornEnds(Cause why) const;
   absl::Status RunMoveLogStart();
   absl::Status RunTruncate();
   absl::StatusOr<bool> KeepFittingCheckpoints();
   absl::Status RunReset();
-  absl::Status RemoveInOrder(SegmentFiles& files) const;
+  absl::Status RemoveInOrder(SegmentFiles& files, Cause why) const;
   absl::Status RemoveCheckpoints();
   void CloseRemoved();
   absl::Status RunDelete();

@@ -39,6 +39,7 @@ struct LogConfig {
   bool uses_journal = false;  // keeps small appends for SyncTarget::entries
   // What might be a break in an incomplete end becomes a hole, for other replicas to judge.
   bool keeps_behind_breaks = false;
+  bool keeps_torn_ends = true;  // in files of their own (torn_ends.h)
   bool is_aside = false;  // the log was set aside. It doesn't open if a part would have to be again
   uint32_t salt = 0;      // of the data directory (salt.h)
   std::shared_ptr<RecoveryBudget> recovery_budget = nullptr;  // of all logs of the broker, or none

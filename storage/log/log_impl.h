@@ -97,6 +97,7 @@ struct PartitionLog::Impl {
   bool had_checkpoint = false;  // one was tried since segments were last removed
   TimestampMs name_checked{0};
   bool has_stale_cut_file = false;       // see ForgetCut()
+  int32_t stale_torn_end = 0;            // likewise
   bool checkpoint_wanted = false;        // the last one is outdated
   bool roll_pending = false;             // the next batch begins a new segment
   bool may_age = true;                   // see SetAging()
@@ -210,17 +211,11 @@ absl::Status MakeLogDirectory(FileSystem& fs, const std::string& directory,
 // Blocking. Removes the clean-shutdown marker, before the log is changed. OK if there is none.
 absl::Status UnmarkCleanStop(FileSystem& fs, const std::string& directory);
 absl::Status RenameCleanCheckpoint(FileSystem& fs, const std::string& directory);  // unsynced
-// Blocking. The two steps of RemoveLogDirectory(), unsynced. The first one leaves the identity, and
-// is NotFound if there is no such directory.
-absl::Status EmptyLogDirectory(FileSystem& fs, const std::string& directory);
-absl::Status RemoveEmptiedDirectory(FileSystem& fs, const std::string& directory);
 // Converts the error of a read whose segment was removed by retention after planning.
 absl::Status ReadError(const SegmentFiles& files, const absl::Status& status);
 
 // Blocking. Truncates the segment's log file, and syncs that.
-absl::Status CutSegment(SegmentFiles& files, uint64_t bytes);
-// Blocking. Removes the segment's files, including its indexes.
-absl::Status RemoveSegment(SegmentFiles& files);
+absl::Status CutSegment(SegmentFiles& files, uint64_t bytes, Cause cause);
 
 // Returns `status` with a message for the user. Keeps kStorageFull, and turns any other error into
 // kStorageFailed.

@@ -48,6 +48,19 @@ struct LogState {
     suspect = {std::min(before.from, from), std::max(before.to, to)};
   }
 
+  // For missing batches: the producers' writes in them are unknown, so any sequence can follow.
+  void ForgetProducers() {
+    producers.clear();
+    transactions = TransactionState();
+    lacks_producers = true;
+  }
+  // For segments that have only deleted records, and missing batches behind them.
+  void StartOverAt(Offset offset) {
+    ForgetProducers();
+    segments.clear();
+    end = offset;
+  }
+
   LogKey key;
   HistoryState history;
   bool directory_ready = false;  // the directory and its topic-id file exist, names synced
@@ -75,6 +88,9 @@ struct LogState {
   int64_t recovered_bytes = 0;
   int64_t truncated_bytes = 0;
   bool has_set_aside = false;
+  int32_t torn_end = 0;
+  int32_t batchless_torn_end = 0;  // the last one since the log was opened without an intact batch
+  bool has_torn_ends = false;      // the directory might have some
   uint32_t recovery_rules = 0;
 };
 

@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/log/log_impl.h"
-#include "storage/log/recovery.h"
 #include "storage/log/retention.h"
 #include "storage/segment/aborted_file.h"
 
@@ -39,14 +38,6 @@ void KeepDates(const LogState& before, LogState* after) {
 }
 
 }  // namespace
-
-absl::Status RemoveSegment(SegmentFiles& files) {
-  files.log.MarkRemoved();
-  for (std::string_view suffix : kSegmentSuffixes) {
-    CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(files.fs, files.PathOf(suffix)));
-  }
-  return absl::OkStatus();
-}
 
 // ---- taking jobs ----
 
@@ -106,6 +97,8 @@ void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool finishe
 void PartitionLog::Impl::MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job) {
   for (size_t i = 0; i < segments; ++i) job->to_remove.push_back(state.segments[i].files);
   job->removes_last_row = segments > 0 && state.segments[segments - 1].end >= state.recovery_end;
+  // A torn end can be younger than all of its own segment, but not than the next one.
+  if (segments > 0 && state.has_torn_ends) job->torn_before = state.segments[segments - 1].base;
   had_checkpoint = false;
   job->log_start = std::max(start, state.log_start);
   job->move_log_start = start > state.log_start;
@@ -182,6 +175,7 @@ std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Off
     MaintenanceJob job;
     job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kForgetCut);
     job.state_->changed_nothing = true;
+    job.state_->torn_end = std::exchange(impl.stale_torn_end, 0);
     return job;
   }
   impl.DateStamps(now);
@@ -273,7 +267,8 @@ absl::StatusOr<MaintenanceJob> PartitionLog::DeleteRecordsBefore(Offset offset,
   return job;
 }
 
-absl::StatusOr<MaintenanceJob> PartitionLog::TruncateTo(Offset end, TimestampMs now, bool is_loss) {
+absl::StatusOr<MaintenanceJob> PartitionLog::TruncateTo(Offset end, TimestampMs now, Cause cause,
+                                                        bool is_loss) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "truncated while a write is in flight");
   CATAMARAN_RETURN_IF_ERROR(impl.health);
@@ -292,6 +287,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::TruncateTo(Offset end, TimestampMs 
   job.state_->now = now;
   job.state_->end = std::min(end, impl.state.end);
   job.state_->log_start = impl.state.log_start;
+  job.state_->cause = cause;
   job.state_->is_loss = is_loss;
   if (const Offset kept = job.state_->end; kept > impl.state.log_start) {
     job.state_->scrub = impl.PlanScrub(kept - 1, kept, SIZE_MAX);
@@ -304,7 +300,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::TruncateTo(Offset end, TimestampMs 
   return job;
 }
 
-absl::StatusOr<MaintenanceJob> PartitionLog::ResetTo(Offset start, TimestampMs now) {
+absl::StatusOr<MaintenanceJob> PartitionLog::ResetTo(Offset start, TimestampMs now, Cause cause) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight && !impl.maintenance_in_flight, "reset while it's busy");
   CATAMARAN_RETURN_IF_ERROR(impl.health);
@@ -312,6 +308,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::ResetTo(Offset start, TimestampMs n
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kReset);
   job.state_->now = now;
   job.state_->log_start = start;
+  job.state_->cause = cause;
   impl.write_in_flight = true;
   for (const Segment& segment : impl.state.segments) {
     job.state_->to_remove.push_back(segment.files);
@@ -412,6 +409,8 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
         LearnProducer(id, EntryBelow(entry, done.reloaded->end), &done.reloaded->producers);
       }
       KeepDates(state, &*done.reloaded);
+      done.reloaded->batchless_torn_end =
+          std::max(done.reloaded->batchless_torn_end, state.batchless_torn_end);
       impl.checkpoint_wanted = !done.reloaded->segments.empty();
       done.reloaded->is_cut |=
           (!impl.health.ok() || !state.holes.empty()) && done.reloaded->end < state.synced_end;
@@ -424,6 +423,7 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       impl.unchecked_bytes = static_cast<uint64_t>(state.recovered_bytes);
       impl.compaction = nullptr;
       impl.has_stale_cut_file = false;
+      impl.stale_torn_end = 0;
       if (done.kind == MaintenanceJob::State::Kind::kReload &&
           ReasonOf(impl.health) == Reason::kCorruptLog) {  // the new state is that of the files
         impl.health = absl::OkStatus();

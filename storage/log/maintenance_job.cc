@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/log/log_impl.h"
-#include "storage/log/recovery.h"
+#include "storage/log/torn_ends.h"
 #include "storage/salt.h"
 #include "storage/segment/aborted_file.h"
 
@@ -87,6 +87,7 @@ void MaintenanceJob::Run() {
       case State::Kind::kReload:
         return state.RunReload();
       case State::Kind::kForgetCut:
+        state.RemoveTornEnds(Cause::kElsewhere);
         return RemoveIfThere(*state.fs, PathIn(state.identity, kCutFile));
     }
     return absl::OkStatus();
@@ -164,6 +165,14 @@ absl::Status MaintenanceJob::State::RunCheckpoint(std::string_view name) {
   return WriteFileAtomically(*fs, PathIn(identity, name), checkpoint);
 }
 
+// If that fails, they only take space until the next removal.
+void MaintenanceJob::State::RemoveTornEnds(Cause why) const {
+  if (torn_before == Offset(0) && torn_end == 0) return;
+  DestroyTornEnds(*fs, identity.directory, why, [this](const TornFile& file) {
+    return file.segment.base < torn_before || file.number == torn_end;
+  }).IgnoreError();
+}
+
 absl::Status MaintenanceJob::State::RunMoveLogStart() {
   if (!directory_ready) return absl::OkStatus();
   for (const auto& files : to_sync) CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
@@ -182,7 +191,10 @@ absl::Status MaintenanceJob::State::RunMoveLogStart() {
     CATAMARAN_RETURN_IF_ERROR(written);
   }
   removing = !to_remove.empty();
-  for (const auto& files : to_remove) CATAMARAN_RETURN_IF_ERROR(RemoveSegment(*files));
+  for (const auto& files : to_remove) {
+    CATAMARAN_RETURN_IF_ERROR(DestroySegment(*files, Cause::kDeleted));
+  }
+  RemoveTornEnds(Cause::kDeleted);
   // The next checkpoint might name no segment. If a power failure then brought some of these back,
   // a start would scan them, and forget the producers at the first missing one.
   return removes_last_row ? fs->SyncDirectory(identity.directory) : absl::OkStatus();

@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/log/log_impl.h"
-#include "storage/log/recovery.h"
+#include "storage/recovery/recovery.h"
 
 namespace catamaran::storage {
 
@@ -102,6 +102,7 @@ LogStats PartitionLog::stats() const {
   stats.recovered_bytes = impl_->state.recovered_bytes;
   stats.truncated_bytes = impl_->state.truncated_bytes;
   stats.has_set_aside = impl_->state.has_set_aside;
+  stats.torn_end = impl_->state.torn_end;
   stats.recovery_rules = impl_->state.recovery_rules;
   return stats;
 }

@@ -40,6 +40,7 @@
 #include "storage/log/log_jobs.h"
 #include "storage/log/log_part.h"
 #include "storage/log/log_values.h"
+#include "storage/segment/destruction.h"
 
 namespace catamaran::storage {
 
@@ -102,6 +103,7 @@ struct LogStats {
   int64_t recovered_bytes = 0;  // log data read by Open, or by the last truncation since
   int64_t truncated_bytes = 0;  // torn tail removed by the last Open
   bool has_set_aside = false;   // the last load has: its tail wasn't torn (storage/aside.h)
+  int32_t torn_end = 0;         // the number under which it has kept a torn end, or 0
   uint32_t recovery_rules = 0;  // a bit for each RecoveryRule that it has applied
   // Of a compacted topic: bytes that compaction can process, how many of them are new since the
   // last run, and when the oldest of those were appended.
@@ -263,20 +265,22 @@ class PartitionLog {
   // as appended `now`. If damage hides the place, the job changes nothing and fails with
   // kCorruptLog: repair TakeSuspect() first.
   // `is_loss`: the records might be acknowledged, so is_cut() holds from then on.
-  absl::StatusOr<MaintenanceJob> TruncateTo(Offset end, TimestampMs now, bool is_loss = false);
+  absl::StatusOr<MaintenanceJob> TruncateTo(Offset end, TimestampMs now, Cause cause,
+                                            bool is_loss = false);
   // Copies the records from `from` on into a log of their own (storage/aside.h). Nothing else can
   // be in flight. A failure changes nothing in this log.
   MaintenanceJob KeepAside(Offset from);
   // Deletes everything and starts over at `start`, which can be inside the next batch to copy.
   // Nothing else can be in flight.
-  absl::StatusOr<MaintenanceJob> ResetTo(Offset start, TimestampMs now);
+  absl::StatusOr<MaintenanceJob> ResetTo(Offset start, TimestampMs now, Cause cause);
   // Before the job of Close() or Delete() runs, all other jobs must have finished, including reads
   // and lookups: a job finds its files by path, and another log might use the same path afterwards.
   //
   // Syncs everything and writes the clean-shutdown marker, unless producer state is missing that
   // another replica might have (`may_learn_producers`). The log then rejects appends.
   MaintenanceJob Close(bool may_learn_producers = false);
-  // Removes the directory with all files. No other method can be called afterwards.
+  // Removes the directory of a replica that this broker no longer has. No other method can be
+  // called afterwards.
   MaintenanceJob Delete();
 
   // ---- scrub ----
@@ -306,7 +310,9 @@ class PartitionLog {
   // failure leaves the same signs, so only other replicas can tell whether that matters.
   bool is_cut() const;
   // The log is known to have all committed records. Maintenance removes the sign from the disk.
-  void ForgetCut();
+  // `with_torn_end`: no acknowledged record can be missing either. So it also removes the torn end
+  // that was cut since the log was opened, unless that has intact batches.
+  void ForgetCut(bool with_torn_end = false);
   // What was committed according to a checkpoint whose records are gone.
   LogMark once_committed() const;
   // Offsets among which some are damaged. A scrub finds and repairs them.
@@ -360,8 +366,5 @@ class PartitionLog {
 // partition can't be determined.
 absl::StatusOr<std::optional<TopicPartitionId>> ReadLogDirectoryIdentity(
     FileSystem& fs, const std::string& directory);
-// Blocking. Removes a partition directory that no PartitionLog has open, such as one of a topic
-// that was deleted while this broker was down. OK if it doesn't exist.
-absl::Status RemoveLogDirectory(FileSystem& fs, const std::string& directory);
 
 }  // namespace catamaran::storage

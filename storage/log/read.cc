@@ -27,25 +27,6 @@ absl::Status Undecided(const LogIdentity& identity, const DamagedRange& range) {
       {{"directory", identity.directory}});
 }
 
-// An older copy of the directory, put back while the log was open, can have segments that begin
-// elsewhere. These are the nearest others that might have `from`.
-std::vector<Offset> StrayCandidates(const SegmentFiles& own, Offset from,
-                                    std::span<const Offset> known) {
-  std::vector<Offset> bases;
-  for (const FileInfo& file : own.fs.List(own.directory).value_or(std::vector<FileInfo>())) {
-    const auto name = ParseSegmentFileName(file.name, kLogSuffix);
-    if (name.has_value() && name->generation == 0 && *name != own.name && name->base <= from) {
-      bases.push_back(name->base);
-    }
-  }
-  std::sort(bases.rbegin(), bases.rend());
-  if (bases.size() > kStrayCandidatesMax)
-    bases.erase(bases.begin() + kStrayCandidatesMax, bases.end());
-  std::erase_if(bases,
-                [known](Offset base) { return std::count(known.begin(), known.end(), base) > 0; });
-  return bases;
-}
-
 // The bytes of so many offsets, if they are like those of this segment.
 int64_t BytesOfOffsets(const Segment& segment, int64_t offsets) {
   constexpr double kBytesMax = 1e18;
@@ -181,11 +162,7 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
     state.result = ReadResult();
     state.aborted.clear();
   }
-  const size_t index = impl.SegmentOf(from);
-  const Segment& segment = impl.state.segments[index];
-  for (size_t i = 0; i < kStrayCandidatesMax; ++i) {
-    state.known_before[i] = impl.state.segments[index - std::min(index, i + 1)].base;
-  }
+  const Segment& segment = impl.state.segments[impl.SegmentOf(from)];
   state.segment = impl.ViewOf(segment);
   state.use_segment_index = segment.finished;
   state.log_start = impl.state.log_start;
@@ -194,9 +171,6 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
   state.max_bytes = std::min(max_bytes, kReadBytesMax);
   if (!segment.finished) state.Begin(segment.index);
   state.bytes_behind = BytesOfOffsets(segment, impl.state.end - from);
-  // Their values might have been deleted since, and a hole's epochs aren't known.
-  state.tries_strays = !impl.config.compact && !is_compacted() && holes().empty() &&
-                       from >= tombstones_complete_from();
   state.use_aborted_file =
       lists_aborted && !impl.FindAborted(from, std::min(limit, segment.end), &state.aborted);
   return job;
@@ -291,32 +265,6 @@ absl::StatusOr<ReadResult> ReadJob::State::ReadFrom(const IndexEntry& place) con
   return read;
 }
 
-// Batches with the log's own epochs, from a segment that the log doesn't know.
-std::optional<ReadResult> ReadJob::State::ReadStray(Offset base) const {
-  using Step = SegmentCursor::Step;
-  SegmentView stray = segment;
-  stray.files = std::make_shared<SegmentFiles>(segment.files->fs, segment.files->directory, base);
-  stray.bytes = stray.files->log.Size().value_or(0);
-  stray.purpose = SegmentView::Purpose::kRecovery;
-  ReadResult read;
-  read.next_offset = from;
-  for (SegmentCursor cursor(stray, stray.Begin());;) {
-    const Step step = cursor.Next().value_or(Step::kEnd);
-    const BatchHeader& header = cursor.header();
-    if (step == Step::kEnd || cursor.place().offset > read.next_offset) break;
-    if (step == Step::kDamage || header.next_offset() <= read.next_offset) continue;
-    if (header.next_offset() > limit ||
-        header.leader_epoch != segment.epochs.At(header.last_offset()) ||
-        (read.bytes > 0 && read.bytes + header.size_bytes() > max_bytes)) {
-      break;
-    }
-    read.batches_runs.push_back(Buffer::Copy(cursor.bytes()));
-    read.bytes += header.size_bytes();
-    read.next_offset = header.next_offset();
-  }
-  return read.bytes > 0 ? std::optional(std::move(read)) : std::nullopt;
-}
-
 ReadJob::ReadJob() = default;
 ReadJob::ReadJob(ReadJob&&) noexcept = default;
 ReadJob& ReadJob::operator=(ReadJob&&) noexcept = default;
@@ -335,15 +283,6 @@ absl::StatusOr<ReadResult> ReadJob::Run() {
   }
   CATAMARAN_RETURN_IF_ERROR(state.refusal);
   absl::StatusOr<ReadResult> result = state.ReadSegment();
-  if (ReasonOf(result.status()) == Reason::kCorruptLog && state.tries_strays) {
-    for (const Offset base :
-         StrayCandidates(*state.segment.files, state.from, state.known_before)) {
-      std::optional<ReadResult> stray = state.ReadStray(base);
-      if (!stray.has_value()) continue;
-      result = *std::move(stray);
-      break;
-    }
-  }
   if (!result.ok()) return ReadError(*state.segment.files, result.status());
   result->from_disk = true;
   if (result->bytes == 0) return result;

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/open_job.h"
+#include "storage/log/torn_ends.h"
 #include "storage/salt.h"
 
 namespace catamaran::storage {
@@ -97,7 +98,7 @@ void WriteJob::ShareSyncs(std::span<WriteJob* const> jobs) {
     }
     State::Extent& first = job.extents.front();
     if (!first.create || first.is_created) return names_history;
-    first.is_created = first.files->log.Create().ok();
+    first.is_created = CreateSegment(*first.files).ok();
     job.extents_begun = first.is_created ? 1 : 0;
     return first.is_created || names_history;
   };
@@ -134,7 +135,7 @@ void MaintenanceJob::ShareSyncs(std::span<MaintenanceJob* const> jobs) {
   const auto prepare = [&](State& job) {
     if (job.kind == State::Kind::kDelete) {
       job.CloseRemoved();
-      return EmptyLogDirectory(*job.fs, job.identity.directory).ok();
+      return EmptyLogDirectory(*job.fs, job.identity.directory, Cause::kUnassigned).ok();
     }
     return !job.checkpoint.empty() && job.KeepSaltFirst().ok() &&
            WriteUnsynced(*job.fs, checkpoint_of(job), job.checkpoint).ok() &&

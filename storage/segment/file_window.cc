@@ -69,6 +69,16 @@ absl::StatusOr<bool> FileWindow::Read(size_t length) {
   return true;
 }
 
+absl::StatusOr<bool> HasOnlyZeros(PooledFile& file, uint64_t from) {
+  CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, file.Size());
+  FileWindow window(file, size);
+  for (uint64_t at = from; at < size; at += kScanWindowBytes) {
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string_view bytes, window.At(at, kScanWindowBytes));
+    if (bytes.find_first_not_of('\0') != bytes.npos || !window.read_error().ok()) return false;
+  }
+  return true;
+}
+
 absl::Status OverwriteDamage(PooledFile& file, uint64_t position, std::string_view bytes) {
   const absl::Status written = file.WriteAt(position, bytes);
   if (written.ok() || ReasonOf(written) != Reason::kStorageFailed) return written;

@@ -59,6 +59,9 @@ class FileWindow {
   absl::Status read_error_;
 };
 
+// Whether the file has nothing else from `from` on. A bad sector might have.
+absl::StatusOr<bool> HasOnlyZeros(PooledFile& file, uint64_t from);
+
 // Writes over damage. A disk replaces a bad sector only if all of its block is written, so the
 // unreadable rest of the first and the last block becomes zeros.
 absl::Status OverwriteDamage(PooledFile& file, uint64_t position, std::string_view bytes);

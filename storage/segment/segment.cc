@@ -70,7 +70,7 @@ absl::Status PooledFile::Create() {
   retired_ = false;
   CATAMARAN_ASSIGN_OR_RETURN(std::shared_ptr<File> file, Acquire(OpenMode::kCreate));
   CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  return size == 0 ? absl::OkStatus() : file->Truncate(0);
+  return size == 0 ? absl::OkStatus() : absl::AlreadyExistsError(path_);
 }
 
 absl::Status PooledFile::WriteAt(uint64_t position, std::span<const std::string_view> parts) {
@@ -154,11 +154,11 @@ void PooledFile::Uncache(uint64_t end) {
 }
 
 SegmentFiles::SegmentFiles(FileSystem& file_system, const std::string& dir,
-                           const SegmentName& segment)
+                           const SegmentName& segment, std::string_view log_suffix)
     : fs(file_system),
       directory(dir),
       name(segment),
-      log(file_system, Cat(dir, "/", SegmentFileName(segment, kLogSuffix))),
+      log(file_system, Cat(dir, "/", SegmentFileName(segment, log_suffix))),
       index(IndexPool()),
       aborted(IndexPool()) {}
 

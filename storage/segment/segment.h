@@ -71,7 +71,7 @@ class PooledFile : public File {
  public:
   PooledFile(FileSystem& fs, std::string path);
 
-  // Creates the file, or truncates it if it exists.
+  // AlreadyExists of absl: there is such a file, and it isn't empty.
   absl::Status Create();
 
   using File::WriteAt;
@@ -123,7 +123,8 @@ class PooledFile : public File {
 
 // Shared by the log and its jobs. Thread-safe.
 struct SegmentFiles {
-  SegmentFiles(FileSystem& file_system, const std::string& directory, const SegmentName& name);
+  SegmentFiles(FileSystem& file_system, const std::string& directory, const SegmentName& name,
+               std::string_view log_suffix = kLogSuffix);
   SegmentFiles(FileSystem& file_system, const std::string& dir, Offset base_offset)
       : SegmentFiles(file_system, dir, SegmentName{base_offset, 0}) {}
 

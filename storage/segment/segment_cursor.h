@@ -22,7 +22,8 @@ struct SegmentView {
     kRecovery,
   };
 
-  IndexEntry Begin() const { return {files->name.base, 0, 0, kNoTimestamp}; }
+  Offset base() const { return files->name.base; }
+  IndexEntry Begin() const { return {base(), 0, 0, kNoTimestamp}; }
   bool HasEpochOf(const BatchHeader& batch) const {
     const LeaderEpoch epoch = epochs.At(batch.last_offset());
     return epoch == batch.leader_epoch || epoch == kNoLeaderEpoch ||

@@ -10,6 +10,7 @@
 #include "broker/mirror/sources.h"
 #include "metadata/image/feature_level.h"
 #include "storage/journal/journal.h"
+#include "storage/segment/destruction.h"
 #include "tests/sim/kafka/front.h"
 #include "tests/sim/sim_front.h"
 #include "tests/sim/sim_network.h"
@@ -70,6 +71,11 @@ SimBroker::SimBroker(World* world, SimNetwork* network, const Plan& plan, int id
       disk_(SeedOf(plan.seed, id) ^ 0x5151515151515151),
       metadata_disk_(SeedOf(plan.seed, id) ^ 0x3737373737373737),
       files_(&disk_, plan.sabotage),
+      watched_(files_.files(),
+               [](const std::string& path, uint64_t) {
+                 CATAMARAN_CHECK(storage::RunningDestruction().has_value(),
+                                 path + " is destroyed without a cause");
+               }),
       node_(*world, host_, plan.broker_node),
       random_(SeedOf(plan.seed, id) + 2) {
   node_.clock().SetDrift(plan.broker_clock_drift_ppm);
@@ -152,7 +158,7 @@ void SimBroker::MakeMachine() {
   life.disk = std::make_unique<broker::DiskWatch>(std::move(disk));
   life.transport = network_->MakeTransport(host_);
   if (bucket_ != nullptr) life.store = bucket_->Connect(id_, node_);
-  life.files = LatchSyncFailures(files_.files());
+  life.files = LatchSyncFailures(&watched_);
 }
 
 void SimBroker::MakeSources() {

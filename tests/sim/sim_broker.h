@@ -20,6 +20,7 @@
 #include "tests/sim/server_tap.h"
 #include "tests/sim/sim_file_system.h"
 #include "tests/sim/sim_plan.h"
+#include "tests/sim/watched_disk.h"
 
 namespace catamaran::sim {
 
@@ -114,6 +115,7 @@ class SimBroker {
   raft::SimStoreDisk metadata_disk_;  // the same machine's: it loses power with the other
   raft::ReplicaId replica_;
   SabotagedFiles files_;
+  WatchedDisk watched_;
   SimNode node_;
   Random random_;
   State state_ = State::kDown;

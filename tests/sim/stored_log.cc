@@ -6,6 +6,7 @@
 #include "base/batch/batch.h"
 #include "base/batch/filter.h"
 #include "base/crc32c.h"
+#include "storage/log/generation.h"
 #include "storage/log/log_state.h"
 #include "storage/salt.h"
 #include "storage/segment/binding.h"
@@ -24,11 +25,11 @@ StoredLog StoredLog::Read(FileSystem& disk, const std::string& directory,
   return log;
 }
 
-std::set<StoredBatch> StoredLog::IntactBatches() const {
+std::set<StoredBatch> StoredLog::IntactBatches(std::string_view only) const {
   std::set<StoredBatch> intact;
   for (const auto& [name, bytes] : files) {
     const auto segment = storage::ParseSegmentFileName(name, storage::kLogSuffix);
-    if (!segment.has_value()) continue;
+    if (!segment.has_value() || (!only.empty() && name != only)) continue;
     for (std::string_view rest = bytes; rest.size() >= kBatchHeaderBytes;) {
       size_t step = 1;
       const bool might_be_one =
@@ -48,6 +49,17 @@ std::set<StoredBatch> StoredLog::IntactBatches() const {
     }
   }
   return intact;
+}
+
+bool StoredLog::HasOverlap() const {
+  Offset reached(0);
+  for (const auto& [name, bytes] : files) {
+    const auto segment = storage::ParseSegmentFileName(name, storage::kLogSuffix);
+    if (!segment.has_value() || !storage::IsAppended(*segment)) continue;
+    if (segment->base < reached) return true;
+    for (const StoredBatch& batch : IntactBatches(name)) reached = std::max(reached, batch.next);
+  }
+  return false;
 }
 
 Offset StoredLog::start() const {

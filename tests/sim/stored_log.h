@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "base/file_system.h"
 #include "base/ids.h"
@@ -25,8 +26,10 @@ struct StoredLog {
   static StoredLog Read(FileSystem& disk, const std::string& directory,
                         const TopicPartitionId& partition = {});
 
-  std::set<StoredBatch> IntactBatches() const;  // also behind damage
-  Offset start() const;                         // as `log-start` says
+  // Also behind damage. `only`: of that file.
+  std::set<StoredBatch> IntactBatches(std::string_view only = "") const;
+  bool HasOverlap() const;  // a segment has batches at or behind the base offset of a later one
+  Offset start() const;     // as `log-start` says
   // Whether the file is missing, or has no part of a batch at its end.
   bool EndsBetweenBatches(const std::string& name) const;
 

@@ -205,6 +205,24 @@ std::optional<Vandal::Blow> Vandal::ChooseBlow(const Victim& victim, const Store
   return blow;
 }
 
+// Those that the blow puts under a running broker, with names that its log doesn't have.
+std::set<std::string> Vandal::UnknownSegments(const Victim& victim, const StoredLog& before,
+                                              const Blow& blow) {
+  std::set<std::string> names;
+  if (victim.broker->state() == SimBroker::State::kDown) return names;
+  for (const auto& [name, bytes] : blow.after.files) {
+    if (name.ends_with(storage::kLogSuffix) && !before.files.contains(name)) names.insert(name);
+  }
+  return names;
+}
+
+bool Vandal::HasStray(const ReplicaKey& replica, const StoredLog& log) const {
+  const auto unknown = unknown_.find(replica);
+  const auto is_there = [&log](const std::string& name) { return log.files.contains(name); };
+  return (unknown != unknown_.end() && absl::c_any_of(unknown->second, is_there)) ||
+         log.HasOverlap();
+}
+
 // A replica that is about to be given up or to move away keeps nothing. Compaction changes batches,
 // so there a replica that can be elected must be whole, as far as any has been compacted. A shorter
 // one has no copy of a compacted batch: nothing says which of its values were deleted since.
@@ -223,6 +241,7 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
     });
     if (!stays || !Settle(other)) continue;
     const StoredLog log = StoredLog::Read(other.disk(), victim.directory, victim.id);
+    if (HasStray({id, victim.id}, log)) continue;
     std::set<StoredBatch> intact = log.IntactBatches();
     // An older file can bring batches back behind the end of an open log, which never looks there.
     std::erase_if(intact, [&](const StoredBatch& batch) {
@@ -305,9 +324,11 @@ void Vandal::MaybeHarm(const Victim& victim, bool may_leave_no_sign) {
   }
   if (!blow.has_value() || blow->after.files == before.files) return;
   const std::set<StoredBatch> has = blow->after.IntactBatches();
+  const std::set<std::string> unknown = UnknownSegments(victim, before, *blow);
+  const bool has_stray = !unknown.empty() || HasStray({broker.id(), victim.id}, blow->after);
   std::set<StoredBatch> lost;
   for (const StoredBatch& batch : had) {
-    if (batch.next > before.start() && !has.contains(batch)) lost.insert(batch);
+    if (batch.next > before.start() && (has_stray || !has.contains(batch))) lost.insert(batch);
   }
   storage::CommittedMarks marks;
   marks.Load(broker.disk());
@@ -325,6 +346,7 @@ void Vandal::MaybeHarm(const Victim& victim, bool may_leave_no_sign) {
   NoteCompaction(victim);
   if (!IsKeptElsewhere(victim, std::move(lost))) return;
   if ((blow->file.empty() || blow->harm == Harm::kMissing) && !MayUnlink(victim)) return;
+  unknown_[{broker.id(), victim.id}].insert(unknown.begin(), unknown.end());
   Strike(victim, before, *blow);
 }
 

@@ -3,6 +3,9 @@
 // log's start. So nothing may be lost or come back, no reader may get a final error, and all
 // replicas must end whole.
 //
+// Two files with the same offsets are kept, but never merged (docs/concepts/damage.md). So a
+// replica with such a stray file counts as one without any intact copy.
+//
 // A loss that leaves no sign is only survived if the intact replica takes part in the election
 // (docs/concepts/damage.md). So those are left to LastBlackout(), when no other fault delays a
 // broker.
@@ -79,6 +82,9 @@ class Vandal {
   void MaybeHarm(const Victim& victim, bool may_leave_no_sign);
   std::optional<Blow> ChooseBlow(const Victim& victim, const StoredLog& before);
   bool Settle(SimBroker& broker) const;
+  static std::set<std::string> UnknownSegments(const Victim& victim, const StoredLog& before,
+                                               const Blow& blow);
+  bool HasStray(const ReplicaKey& replica, const StoredLog& log) const;
   bool IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) const;
   bool IsStartKeptElsewhere(const Victim& victim, Offset start) const;
   bool MayLoseMarks(SimBroker& broker) const;
@@ -95,7 +101,8 @@ class Vandal {
   bool ended_ = false;
   bool in_blackout_ = false;
   std::set<ReplicaKey> harmed_;
-  std::set<ReplicaKey> got_older_;  // among them
+  std::set<ReplicaKey> got_older_;                       // among them
+  std::map<ReplicaKey, std::set<std::string>> unknown_;  // see UnknownSegments()
   std::map<ReplicaKey, StoredLog> older_;
   std::map<ReplicaKey, std::string> ids_;            // each `topic-id` before the first blow
   std::map<TopicPartitionId, Offset> compacted_to_;  // the furthest that any replica has been

@@ -83,7 +83,7 @@ class DiskSchedulerTest : public testing::Test {
   }
   void Truncate() {
     PartitionLog& log = NewLog();
-    Submit(log, *log.TruncateTo(Offset(1), kNow), &shard_);
+    Submit(log, *log.TruncateTo(Offset(1), kNow, Cause::kReplaced), &shard_);
   }
   int Ended(DiskLine line, absl::StatusCode code = absl::StatusCode::kOk) const {
     return static_cast<int>(std::count_if(ended_.begin(), ended_.end(), [&](const auto& each) {

@@ -196,7 +196,7 @@ class LogHarness {
     return status;
   }
   absl::Status Truncate(Offset end) {
-    auto job = log_->TruncateTo(end, now);
+    auto job = log_->TruncateTo(end, now, Cause::kReplaced);
     if (!job.ok()) return job.status();
     job->Run();
     absl::Status status = log_->FinishMaintenance(*std::move(job));

@@ -119,9 +119,15 @@ void Follower::MaybeTruncate() {
   session_.begins_anew =
       !agreement.reset && agreement.next < replica_.high_watermark && log_.is_compacted();
   const Offset to = session_.begins_anew ? log_.log_start() : agreement.next;
-  absl::StatusOr<storage::MaintenanceJob> job = agreement.reset || session_.begins_anew
-                                                    ? log_.ResetTo(to, replica_.now.wall)
-                                                    : log_.TruncateTo(to, replica_.now.wall);
+  const bool starts_over = agreement.reset || session_.begins_anew;
+  const storage::Cause cause =
+      starts_over ? storage::Cause::kElsewhere
+      : replica_.kept_aside_from.has_value() && replica_.kept_aside_from <= to
+          ? storage::Cause::kKeptAside
+          : storage::Cause::kReplaced;
+  absl::StatusOr<storage::MaintenanceJob> job = starts_over
+                                                    ? log_.ResetTo(to, replica_.now.wall, cause)
+                                                    : log_.TruncateTo(to, replica_.now.wall, cause);
   if (!job.ok()) return FollowAgain(kFollowAgainAfterDamage);
   if (agreement.next < replica_.high_watermark && !PrecedesRewind(replica_))
     ++replica_.Out().cuts_below_high_watermark;

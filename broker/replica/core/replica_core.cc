@@ -374,6 +374,10 @@ std::pair<Offset, Offset> ReplicaCore::committed_offsets() const {
   return {log()->log_start(), std::min(parts_->replica.high_watermark, log()->synced_end())};
 }
 
+bool ReplicaCore::suspects_damage() const {
+  return log() != nullptr && parts_->scrubber.suspects_damage();
+}
+
 bool ReplicaCore::is_idle() const {
   const ReplicaState& replica = parts_->replica;
   if (!replica.serving() || !log()->health().ok() || replica.partition.move) return false;

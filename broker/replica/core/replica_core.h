@@ -165,6 +165,7 @@ class ReplicaCore {
   // All replicas are in sync and connected, and no job is running. Until the next event, Maintain()
   // has only work that depends on the age of records.
   bool is_idle() const;
+  bool suspects_damage() const;  // that isn't repaired yet
   uint64_t follow_session() const;
 
   // A lower bound of the time at which Tick must run; kNever when nothing waits.

@@ -67,8 +67,9 @@ bool ReplicaParts::EndLogAtDamage() {
   if (!log.health().ok()) return false;
   replica.must_be_compared = true;  // not earlier: a new epoch would cancel the cut
   if (kept < end) replica.remembered = {replica.Committed(), replica.KnownLogStart()};
+  const storage::Cause cause = kept < end ? storage::Cause::kElsewhere : storage::Cause::kKeptAside;
   absl::StatusOr<storage::MaintenanceJob> job =
-      log.TruncateTo(kept, replica.now.wall, /*is_loss=*/kept < end);
+      log.TruncateTo(kept, replica.now.wall, cause, /*is_loss=*/kept < end);
   if (job.ok()) replica.StartJob(JobKind::kTruncation, *std::move(job));
   return job.ok();
 }
@@ -87,9 +88,9 @@ bool ReplicaParts::RewindLog() {
     replica.KeepAside(end);
     return true;
   }
-  absl::StatusOr<storage::MaintenanceJob> job = end <= log.log_start()
-                                                    ? log.ResetTo(end, replica.now.wall)
-                                                    : log.TruncateTo(end, replica.now.wall);
+  absl::StatusOr<storage::MaintenanceJob> job =
+      end <= log.log_start() ? log.ResetTo(end, replica.now.wall, storage::Cause::kKeptAside)
+                             : log.TruncateTo(end, replica.now.wall, storage::Cause::kKeptAside);
   if (job.ok()) replica.StartJob(JobKind::kTruncation, *std::move(job));
   return job.ok();
 }
@@ -335,7 +336,11 @@ void ReplicaParts::Maintain() {
   // An election has compared this log, or a leader has.
   const bool is_in_sync = metadata::Holds(replica.partition.in_sync_replicas, replica.self);
   if (leader() != nullptr || (follower() != nullptr && follower()->copying() && is_in_sync)) {
-    replica.log->ForgetCut();
+    // Each acknowledged record was synced on two disks, and no election could give one up.
+    const bool has_all_acknowledged = replica.config.log.keeps_behind_breaks &&
+                                      replica.config.min_insync_replicas > 1 &&
+                                      replica.partition.unclean_epoch == LeaderEpoch(0);
+    replica.log->ForgetCut(/*with_torn_end=*/has_all_acknowledged);
     if (replica.log->health().ok() && !scrubber.suspects_damage()) {
       replica.has_made_way = replica.might_be_last_copy = replica.is_rival = false;
     }

@@ -44,7 +44,8 @@ bool TierLink::JoinTier() {
   if (replica_.now.mono < replica_.keep_aside_again) return false;
   if (tier->is_damaged() && log.log_start() < log.end() && !replica_.kept_aside_from) {
     replica_.KeepAside(log.log_start());
-  } else if (auto job = log.ResetTo(tier->end(), replica_.now.wall); job.ok()) {
+  } else if (auto job = log.ResetTo(tier->end(), replica_.now.wall, storage::Cause::kElsewhere);
+             job.ok()) {
     replica_.keep_aside_again = replica_.now.mono + kFollowAgainAfterDamage;  // if it fails
     replica_.StartJob(JobKind::kTruncation, *std::move(job));
   }
@@ -94,7 +95,6 @@ void TierLink::Describe(const Leader& leader, LedLog* report) {
     return log.RetentionStart(replica_.now.wall, replica_.high_watermark, &rules)
         .value_or(Offset(0));
   };
-  log.SetAging(replica_.now.may_age);
   report->deleted = reported_deleted_ = leader.requested_start();
   report->expired = first_kept();
   if (std::exchange(rules.delete_old_segments, true)) {

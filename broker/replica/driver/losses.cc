@@ -29,7 +29,7 @@ void Losses::SetUnreadable(TopicPartitionId partition, const std::optional<Unrea
 void Losses::LookAtAside(FileSystem& fs) {
   for (const auto& [partition, kept] : has_aside_ ? view().aside : View().aside) {
     if (!IsNeedless(kept)) continue;
-    storage::RemoveLogDirectory(fs, kept.log.directory)
+    storage::DestroyLogDirectory(fs, kept.log.directory, storage::Cause::kElsewhere)
         .IgnoreError();  // its rest is compared again
     NoteAside();
   }

@@ -276,6 +276,9 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic, PartitionIndex p
   // From this level on, a replica that catches up learns when its records arrived.
   constexpr int32_t kFeatureLevelOfDatedCopies = 25;
   config.dates_copies = image->feature_level() >= kFeatureLevelOfDatedCopies;
+  // From this level on, a start keeps the bytes that it cuts off a log's end.
+  constexpr int32_t kFeatureLevelOfTornEnds = 25;
+  config.log.keeps_torn_ends = image->feature_level() >= kFeatureLevelOfTornEnds;
   config.log.salt = seams_.salt;
   config.log.recovery_budget = seams_.recovery_budget;
   config.log.tail_cache = tail_cache_;
@@ -464,7 +467,8 @@ void ReplicaShard::Maintain(const ReplicaRef& replica, const Times& now) {
   replica->core.Maintain(now);
   Drain(replica);
   CountSizes(*replica);
-  if (was_idle) losses_->Compare(*replica->core.log());
+  // A log with damage might lack what it seems to have.
+  if (was_idle && !replica->core.suspects_damage()) losses_->Compare(*replica->core.log());
   // Records that wait for compaction count for its lag in every round.
   if (was_idle && replica->core.is_idle() && replica->dirty_bytes == 0) maintenance_.Rest(*replica);
 }

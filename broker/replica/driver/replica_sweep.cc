@@ -94,7 +94,8 @@ void ReplicaShard::Sweep(const std::string& directory, const metadata::ImageRef&
         if (!held.ok() && ReasonOf(held.status()) != Reason::kCorruptLog) return;
         const bool is_known = held.ok() && held->has_value();
         if (is_known ? IsNoLongerAssigned(**held, *image, self) : IsBare(*fs, directory)) {
-          *removed = storage::RemoveLogDirectory(*fs, directory);
+          *removed = storage::DestroyLogDirectory(
+              *fs, directory, is_known ? storage::Cause::kUnassigned : storage::Cause::kUnfinished);
         } else if (!is_known && IsNotAssigned(*fs, directory, *image, self)) {
           *is_stray = MoveAside(*fs, directory).ok();  // otherwise at the next start
         }

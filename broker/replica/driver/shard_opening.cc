@@ -26,8 +26,8 @@ absl::Status DiscardLog(FileSystem& fs, const std::string& directory, bool sets_
   const absl::Status synced = fs.SyncDirectory(directory);
   if (synced.ok() && is_rival) CATAMARAN_RETURN_IF_ERROR(storage::MarkAsRival(fs, directory));
   if (synced.ok() && sets_aside) return storage::MoveLogAside(fs, directory);
-  return synced.ok() || absl::IsNotFound(synced) ? storage::RemoveLogDirectory(fs, directory)
-                                                 : synced;
+  if (!synced.ok() && !absl::IsNotFound(synced)) return synced;
+  return storage::DestroyLogDirectory(fs, directory, storage::Cause::kElsewhere);
 }
 
 // The directory is from a deleted topic with the same name. Removes it if the metadata confirms
@@ -36,7 +36,8 @@ absl::Status ClearFormerLog(FileSystem& fs, const std::string& directory,
                             const metadata::MetadataImage& image, BrokerId self) {
   const auto held = storage::ReadLogDirectoryIdentity(fs, directory);
   const bool goes = held.ok() && held->has_value() && IsNoLongerAssigned(**held, image, self);
-  return goes ? storage::RemoveLogDirectory(fs, directory) : MoveAside(fs, directory);
+  return goes ? storage::DestroyLogDirectory(fs, directory, storage::Cause::kUnassigned)
+              : MoveAside(fs, directory);
 }
 
 }  // namespace
@@ -105,7 +106,10 @@ void ReplicaShard::OnOpened(const ReplicaRef& replica, storage::OpenJob job, con
                         " weren't a complete batch and were truncated. The log ends at offset ",
                         (*log)->end().value(),
                         ". A crash leaves such bytes, but so does a damaged file: 'catamaran "
-                        "cluster health' says if committed records are missing"));
+                        "cluster health' says if committed records are missing",
+                        stats.torn_end > 0 ? absl::StrCat(". They are kept in the files *.",
+                                                          stats.torn_end, ".torn")
+                                           : ""));
     }
   } else {
     Warn(absl::StrCat("can't open the log of ", job.identity.directory, ": ",

@@ -1,7 +1,7 @@
 catamaran_binary(
   NAME catamaran_storage_sim
-  SOURCES checks.cc cluster.cc controller.cc copies.cc enumeration.cc findings.cc harms.cc history.cc main.cc player.cc
-          process.cc profile.cc scripts.cc stated_limits.cc
+  SOURCES causes.cc checks.cc cluster.cc controller.cc copies.cc enumeration.cc findings.cc harms.cc history.cc main.cc
+          player.cc process.cc profile.cc scripts.cc stated_limits.cc
   DEPS catamaran_broker_node catamaran_sim catamaran_jemalloc
   GRPC)
 catamaran_only_for(catamaran_simulations catamaran_storage_sim)

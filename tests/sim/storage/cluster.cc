@@ -46,6 +46,7 @@ Cluster::Cluster(const Setting& setting, const PlayOptions& options)
   world_.histories.assign(setting.partitions, History(&world_.outcome));
   for (int id = 0; id < kBrokers; ++id) {
     disks_[id] = std::make_unique<sim::SimFileSystem>(setting.seed * kBrokers + id);
+    world_.disks.push_back(&disk(id));
     processes_[id] = std::make_unique<Process>(&world_, id, &disk(id));
   }
   Run(kTimerResolution);

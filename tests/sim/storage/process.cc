@@ -6,8 +6,9 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/image/partition_rules.h"
-#include "storage/log/recovery_rules.h"
+#include "storage/recovery/rules.h"
 #include "tests/broker/replica/core/deliver.h"
+#include "tests/sim/storage/causes.h"
 
 namespace catamaran::storage_sim {
 namespace {
@@ -41,6 +42,8 @@ std::string DescribeState(const metadata::PartitionState& state) {
 
 std::string DirectoryOf(int partition) { return Cat("t-", partition); }
 
+uint32_t SaltOf(int broker) { return 0x9e3779b9u * (broker + 1); }
+
 void World::Trace(const std::string& line) const {
   if (!options.verbose) return;
   std::printf("%8.3f %s\n", std::chrono::duration<double>(now.mono - MonotonicTime()).count(),
@@ -55,7 +58,9 @@ Process::Process(World* world, int id, sim::SimFileSystem* disk)
     : world_(*world),
       id_(id),
       disk_(*disk),
-      journal_(*disk, Random(++world->starts), {.file_bytes = kJournalBytes}),
+      watched_(disk, [world, id](const std::string& path,
+                                 uint64_t from) { CheckDestruction(*world, id, path, from); }),
+      journal_(watched_, Random(++world->starts), {.file_bytes = kJournalBytes}),
       replicas_(partitions()),
       has_waited_at_(world->now.mono + broker::kAbsentAfter),
       maintain_at_(world->now.mono + kMaintenanceEvery) {
@@ -69,7 +74,7 @@ broker::ReplicaConfig Process::Config() const {
   config.min_insync_replicas = 2;
   config.log.keeps_behind_breaks = true;
   config.log.uses_journal = setting.uses_journal;
-  config.log.salt = 0x9e3779b9u * (id_ + 1);
+  config.log.salt = SaltOf(id_);
   config.log.compact = setting.compacts;
   config.log.delete_old_segments = !setting.compacts;
   config.log.min_cleanable_dirty_ratio = 0;
@@ -269,7 +274,7 @@ absl::Status Process::DiscardLog(int partition) {
   const std::string directory = DirectoryOf(partition);
   if (discard == Discard::kNothing || !core(partition).is_dispensable()) return absl::OkStatus();
   if (discard == Discard::kDelete || !journal_.Stat(directory).ok()) {
-    return storage::RemoveLogDirectory(journal_, directory);
+    return storage::DestroyLogDirectory(journal_, directory, storage::Cause::kElsewhere);
   }
   if (discard == Discard::kSetAsideAsRival) {
     CATAMARAN_RETURN_IF_ERROR(storage::MarkAsRival(journal_, directory));
@@ -293,7 +298,8 @@ void Process::Open(int partition) {
   auto opened = open_after(DiscardLog(partition));
   if (ReasonOf(opened.status()) == Reason::kTopicIdMismatch) {
     Trace(partition, "removes the directory of a deleted topic");
-    opened = open_after(storage::RemoveLogDirectory(journal_, DirectoryOf(partition)));
+    opened = open_after(storage::DestroyLogDirectory(journal_, DirectoryOf(partition),
+                                                     storage::Cause::kUnassigned));
   }
   if (world_.options.verbose) {
     Trace(partition, opened.ok() ? Cat("opens ", DescribeLog(**opened))

@@ -14,12 +14,14 @@
 #include "tests/sim/sim_file_system.h"
 #include "tests/sim/storage/controller.h"
 #include "tests/sim/storage/history.h"
+#include "tests/sim/watched_disk.h"
 
 namespace catamaran::storage_sim {
 
 inline constexpr Duration kMaintenanceEvery = std::chrono::seconds(2);
 
 std::string DirectoryOf(int partition);
+uint32_t SaltOf(int broker);
 
 // What all processes share.
 struct World {
@@ -29,7 +31,8 @@ struct World {
   PlayOptions options;
   Controller controller;
   Outcome outcome = {};
-  std::vector<History> histories = {};  // by partition
+  std::vector<History> histories = {};          // by partition
+  std::vector<sim::SimFileSystem*> disks = {};  // by broker
   Times now{MonotonicTime{std::chrono::seconds(1)}, TimestampMs(1'700'000'000'000)};
   std::vector<std::pair<int, broker::OutgoingMessage>> messages = {};  // with their senders
   uint64_t starts = 0;
@@ -89,6 +92,7 @@ class Process {
   World& world_;
   const int id_;
   sim::SimFileSystem& disk_;
+  sim::WatchedDisk watched_;
   storage::Journal journal_;
   storage::CommittedMarks marks_;
   std::vector<Replica> replicas_;

@@ -60,7 +60,7 @@ class JournalTrial {
     logs_->config.segment_bytes = 50'000;
     for (auto& [name, expected] : expected_) {
       if (expected.is_deleted) {
-        ASSERT_TRUE(RemoveLogDirectory(logs_->journal(), name).ok());
+        ASSERT_TRUE(DestroyLogDirectory(logs_->journal(), name, Cause::kUnassigned).ok());
         expected = {};
       }
       LogHarness& log = (*logs_)[name];

@@ -302,7 +302,7 @@ TEST_P(CrashTest, DeletionAtEveryOperation) {
     disk.Restart();
     ASSERT_TRUE(ReplayJournal(disk, 0).ok());
     // Whatever is left can be removed, and then a new log begins from nothing.
-    ASSERT_TRUE(RemoveLogDirectory(disk, "topic-3").ok());
+    ASSERT_TRUE(DestroyLogDirectory(disk, "topic-3", Cause::kUnassigned).ok());
     LogModel fresh;
     Workload after(disk, fresh);
     ASSERT_TRUE(after.Open());

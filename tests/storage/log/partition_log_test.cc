@@ -226,7 +226,7 @@ TEST(PartitionLogTest, DeleteRemovesEverything) {
   ASSERT_TRUE(h.Maintain().ok());
   ASSERT_TRUE(h.Delete().ok());
   EXPECT_TRUE(absl::IsNotFound(disk.List("topic-3").status()));
-  EXPECT_TRUE(RemoveLogDirectory(disk, "topic-3").ok());
+  EXPECT_TRUE(DestroyLogDirectory(disk, "topic-3", Cause::kUnassigned).ok());
 }
 
 TEST(PartitionLogTest, RollsByAge) {

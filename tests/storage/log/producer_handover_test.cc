@@ -45,7 +45,9 @@ TEST_F(ProducerHandoverTest, ARetryOfWhatIsGoneIsKnownAfterwardsAndAfterACrash) 
   ASSERT_TRUE(leader_.DeleteRecords(Offset(2)).ok());
   ASSERT_TRUE(leader_.Append(Numbered(8, 1)).ok());
 
-  ASSERT_TRUE(Finish(follower_, *follower_.log().ResetTo(Offset(2), follower_.now)).ok());
+  ASSERT_TRUE(
+      Finish(follower_, *follower_.log().ResetTo(Offset(2), follower_.now, Cause::kElsewhere))
+          .ok());
   EXPECT_TRUE(follower_.log().lacks_producers());
   EXPECT_FALSE(follower_.log().KnowsProducer(ProducerId(7)));
   Learn(leader_, follower_);
@@ -69,7 +71,9 @@ TEST_F(ProducerHandoverTest, ARetryOfWhatIsGoneIsKnownAfterwardsAndAfterACrash) 
 }
 
 TEST_F(ProducerHandoverTest, ACloseBeforeItLearnedDoesNotHideTheLack) {
-  ASSERT_TRUE(Finish(follower_, *follower_.log().ResetTo(Offset(2), follower_.now)).ok());
+  ASSERT_TRUE(
+      Finish(follower_, *follower_.log().ResetTo(Offset(2), follower_.now, Cause::kElsewhere))
+          .ok());
   MaintenanceJob close = follower_.log().Close(/*may_learn_producers=*/true);
   close.Run();
   ASSERT_TRUE(close.status().ok());
@@ -87,7 +91,8 @@ TEST_F(ProducerHandoverTest, ManyProducersComeInPagesAndGarbageIsRefused) {
     ASSERT_TRUE(leader_.Append(Numbered(id, 0)).ok());
   }
   const Offset end = leader_.log().end();
-  ASSERT_TRUE(Finish(follower_, *follower_.log().ResetTo(end, follower_.now)).ok());
+  ASSERT_TRUE(
+      Finish(follower_, *follower_.log().ResetTo(end, follower_.now, Cause::kElsewhere)).ok());
   const ProducerPage first = leader_.log().ProducersPast(kNoProducerId, end);
   EXPECT_EQ(first.next, ProducerId(static_cast<int64_t>(kProducersPerPage) - 1));
   EXPECT_FALSE(follower_.log().LearnProducers(first.producers.substr(1)).ok());
@@ -99,7 +104,9 @@ TEST_F(ProducerHandoverTest, ManyProducersComeInPagesAndGarbageIsRefused) {
 // The checkpoint goes with what is cut, and the batches that told of the producer are gone too.
 TEST_F(ProducerHandoverTest, ATruncationKeepsWhatTheLogKnew) {
   ASSERT_TRUE(leader_.Append(Numbered(7, 0)).ok());
-  ASSERT_TRUE(Finish(follower_, *follower_.log().ResetTo(Offset(1), follower_.now)).ok());
+  ASSERT_TRUE(
+      Finish(follower_, *follower_.log().ResetTo(Offset(1), follower_.now, Cause::kElsewhere))
+          .ok());
   Learn(leader_, follower_);
   ASSERT_TRUE(Finish(follower_, follower_.log().KeepProducers()).ok());
   ASSERT_TRUE(follower_.Append(Numbered(8, 0)).ok());

@@ -139,7 +139,8 @@ TEST(RecoveryEdgesTest, AnOlderFileOfCompactedCopiesHidesNoLaterSegment) {
 
 TEST(RecoveryEdgesTest, ATruncationThatIsALossLeavesALastingSign) {
   TenBatches log;
-  MaintenanceJob job = log.h.log().TruncateTo(Offset(0), log.h.now, /*is_loss=*/true).value();
+  MaintenanceJob job =
+      log.h.log().TruncateTo(Offset(0), log.h.now, Cause::kReplaced, /*is_loss=*/true).value();
   job.Run();
   ASSERT_EQ(log.h.log().FinishMaintenance(std::move(job)), absl::OkStatus());
   EXPECT_TRUE(log.h.log().is_cut());

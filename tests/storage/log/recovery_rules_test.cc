@@ -1,6 +1,4 @@
 // The table of recovery, row by row, and against all mixtures of two small logs.
-#include "storage/log/recovery_rules.h"
-
 #include <algorithm>
 #include <cctype>
 #include <map>
@@ -8,6 +6,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "storage/recovery/rules.h"
 
 namespace catamaran::storage {
 namespace {

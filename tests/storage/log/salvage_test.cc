@@ -289,7 +289,7 @@ TEST(SalvageTest, ADamagedHeaderAmongDeletedRecordsHidesNoOthers) {
 TEST(SalvageTest, ATruncationFailsIfTheFileWasReplacedByACopy) {
   TwoLogs logs(Stop::kKilled);
   ASSERT_TRUE(logs.bad.Open().ok());
-  MaintenanceJob job = *logs.bad.log().TruncateTo(Offset(81), logs.bad.now);
+  MaintenanceJob job = *logs.bad.log().TruncateTo(Offset(81), logs.bad.now, Cause::kReplaced);
   const std::string path = SegmentPath(75);
   ASSERT_TRUE(WriteFileAtomically(logs.disk, path, *ReadWholeFile(logs.disk, path, 1 << 20)).ok());
   EXPECT_EQ(ReasonOf(logs.Run(std::move(job))), Reason::kCorruptLog) << "the cut batches are back";
@@ -400,7 +400,8 @@ TEST(SalvageTest, ATruncationOfAllRecordsKeepsTheStartWhicheverFileIsLost) {
   for (const std::string lost : {"topic-3/log-start", "topic-3/topic-id"}) {
     TwoLogs logs(Stop::kClean, Offset(30));
     ASSERT_TRUE(logs.bad.Open().ok() && logs.disk.Remove(lost).ok());
-    ASSERT_EQ(logs.Run(*logs.bad.log().TruncateTo(Offset(30), logs.bad.now)), absl::OkStatus());
+    ASSERT_EQ(logs.Run(*logs.bad.log().TruncateTo(Offset(30), logs.bad.now, Cause::kReplaced)),
+              absl::OkStatus());
     EXPECT_EQ(logs.bad.log().end(), Offset(30)) << lost;
     logs.bad.Drop();
     logs.disk.Restart(sim::SimCrash::kProcessOnly);

@@ -465,7 +465,8 @@ struct WithoutStoredSalt : StoredReplica {
 
 TEST(SealedLogTest, NoCheckpointHasASaltThatTheDirectoryLacks) {
   StoredReplica it;
-  ASSERT_EQ(RunJob(it.h, it.log().ResetTo(Offset(5), it.h.now).value()), absl::OkStatus());
+  ASSERT_EQ(RunJob(it.h, it.log().ResetTo(Offset(5), it.h.now, Cause::kElsewhere).value()),
+            absl::OkStatus());
   ASSERT_TRUE(it.h.Close().ok());
   EXPECT_EQ(ReadSalt(it.disk).value_or(0), kTestSalt);
 }

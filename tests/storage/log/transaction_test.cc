@@ -197,7 +197,7 @@ TEST_F(LogTransactionTest, ALogThatStartsWithinATransactionLearnsNumbersAndHides
     job.Run();
     return log().FinishMaintenance(std::move(job));
   };
-  ASSERT_TRUE(run(*log().ResetTo(Offset(2), h_.now)).ok());
+  ASSERT_TRUE(run(*log().ResetTo(Offset(2), h_.now, Cause::kElsewhere)).ok());
   EXPECT_FALSE(log().has_open_transactions());
   ASSERT_TRUE(log().LearnProducers(page.producers).ok());
   ASSERT_TRUE(run(log().KeepProducers()).ok());

@@ -107,7 +107,8 @@ TEST_F(DeadEndTest, SegmentsWhoseDeletionOnlyTheBrokerRemembersAreNoHole) {
   pair_.RestartBoth(config_, [this] {
     RemoveCheckpoints(kFirst);
     ASSERT_TRUE(pair_.disk(kFirst).Remove("t-0/log-start").ok());
-    ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kSecond), "t-0").ok());
+    ASSERT_TRUE(
+        storage::DestroyLogDirectory(pair_.disk(kSecond), "t-0", storage::Cause::kUnassigned).ok());
   });
   pair_.Connect(true);
   pair_.Lead(kFirst);

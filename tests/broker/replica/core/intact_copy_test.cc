@@ -64,7 +64,8 @@ TEST_F(IntactCopyTest, AHoleThatNoReplicaCanFillIsNamedAndWritesGoOn) {
 
 TEST_F(IntactCopyTest, ALeaderWhoseLogIsShorterThanItRemembersStepsDown) {
   pair_.RestartBoth(config_, [this] {
-    ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kFirst), "t-0").ok());
+    ASSERT_TRUE(
+        storage::DestroyLogDirectory(pair_.disk(kFirst), "t-0", storage::Cause::kUnassigned).ok());
   });
   pair_.Lead(kFirst);
   EXPECT_EQ(pair_.core(kSecond).log()->end(), Offset(10)) << "the intact replica was truncated";
@@ -111,7 +112,8 @@ TEST_F(IntactCopyTest, AWriteThatFindsItsFileGoneCanBeRetried) {
 
 TEST_F(IntactCopyTest, ADeletionThatFindsItsDirectoryGoneCanBeRetried) {
   pair_.Run(20);
-  ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kFirst), "t-0").ok());
+  ASSERT_TRUE(
+      storage::DestroyLogDirectory(pair_.disk(kFirst), "t-0", storage::Cause::kUnassigned).ok());
   pair_.failures_expected = 100;
   pair_.DeleteBefore(Offset(5));
   EXPECT_EQ(ReasonOf(pair_.deletion), Reason::kOutcomeUnknown) << pair_.deletion;
@@ -120,7 +122,8 @@ TEST_F(IntactCopyTest, ADeletionThatFindsItsDirectoryGoneCanBeRetried) {
 TEST_F(IntactCopyTest, TheLastInSyncReplicaStepsDownWhenItsDirectoryIsGone) {
   pair_.Lead(kFirst);
   pair_.Run(20);
-  ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kFirst), "t-0").ok());
+  ASSERT_TRUE(
+      storage::DestroyLogDirectory(pair_.disk(kFirst), "t-0", storage::Cause::kUnassigned).ok());
   EXPECT_EQ(ReasonOf(Produce()), Reason::kOutcomeUnknown);
   const auto report = ReportOf(kFirst);
   EXPECT_TRUE(report.steps_down) << "the partition waits for a restart";
@@ -133,7 +136,8 @@ TEST_F(IntactCopyTest, SoDoesALeaderWhoseOnlySuccessorIsDown) {
   AppendOnlyToTheFirst();
   pair_.Lead(kFirst);
   pair_.Run(20);
-  ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kFirst), "t-0").ok());
+  ASSERT_TRUE(
+      storage::DestroyLogDirectory(pair_.disk(kFirst), "t-0", storage::Cause::kUnassigned).ok());
   Produce().IgnoreError();
   pair_.Run(20);
   EXPECT_TRUE(ReportOf(kFirst).steps_down) << "the partition waits for a restart";
@@ -153,7 +157,8 @@ TEST_F(IntactCopyTest, AWrongLengthShiftsNoRepair) {
 TEST_F(IntactCopyTest, DamageIsNamedWhileAnEmptyFollowerKeepsAsking) {
   pair_.absent = {BrokerId(3)};
   pair_.RestartBoth(config_, [this] {
-    ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kSecond), "t-0").ok());
+    ASSERT_TRUE(
+        storage::DestroyLogDirectory(pair_.disk(kSecond), "t-0", storage::Cause::kUnassigned).ok());
   });
   pair_.Connect(false);
   pair_.Lead(kFirst);

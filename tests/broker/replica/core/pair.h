@@ -107,7 +107,7 @@ class Pair {
     Connect(false);
   }
   void Wipe(BrokerId id) {
-    ASSERT_TRUE(storage::RemoveLogDirectory(disk(id), "t-0").ok());
+    ASSERT_TRUE(storage::DestroyLogDirectory(disk(id), "t-0", storage::Cause::kUnassigned).ok());
     Make(id);
   }
   void Connect(bool connected) {

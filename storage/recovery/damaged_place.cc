@@ -1,4 +1,4 @@
-#include "storage/log/damaged_place.h"
+#include "storage/recovery/damaged_place.h"
 
 #include <algorithm>
 #include <string>

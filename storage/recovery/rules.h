@@ -1,9 +1,9 @@
 // What recovery makes of the segments that no checkpoint vouches for: a pure function from what the
-// scan has found (recovery_scan.h) to what becomes of it.
+// scan has found (scan.h) to what becomes of it.
 //
 // Invariants: up to the first hole, the batches that stay are a log that a leader once had. A batch
-// that might be intact and acknowledged is never cut without being set aside, unless a power
-// failure explains the break before it. Whatever is cut leaves a sign of loss.
+// that might be intact and acknowledged is never cut without being kept: as a torn end if a power
+// failure explains the break before it, and otherwise aside. Whatever is cut leaves a sign of loss.
 #pragma once
 
 #include <cstdint>
@@ -67,7 +67,7 @@ enum class RecoveryRule : uint8_t {
   kBadSectorBreak,  // can't be read, and replicas can fill it          a hole
   // The bytes behind the last batch
   kNoTail,          // there are none
-  kCutTail,         // are torn or wrong                                cut, with a sign
+  kCutTail,         // are torn or wrong                                a torn end, with a sign
   kKeptTail,        // have rivals, or a damaged batch's only copy      set aside, with a sign
   // Any other break, and a tail that can't be read                     the log doesn't open
   kRefused,

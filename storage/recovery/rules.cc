@@ -1,4 +1,4 @@
-#include "storage/log/recovery_rules.h"
+#include "storage/recovery/rules.h"
 
 #include <algorithm>
 

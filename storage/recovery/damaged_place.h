@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "storage/log/recovery_rules.h"
+#include "storage/recovery/rules.h"
 #include "storage/segment/segment_cursor.h"
 
 namespace catamaran::storage {
