@@ -101,6 +101,7 @@ class Recovery {
   }
 
   absl::Status RemoveOtherSegments() {
+    if (config_.is_aside) return absl::OkStatus();
     std::vector<Leftover> others = survey_.leftovers;
     for (const Stray& stray : survey_.strays) {
       if (!stray.cut_at.has_value()) others.push_back({stray.files->name, Cause::kKeptAside});

@@ -143,7 +143,7 @@ void TailRecovery::StartOverAt(Offset end) {
 }
 
 absl::Status TailRecovery::RemoveDeletedSegments() {
-  if (deleted_.empty()) return absl::OkStatus();
+  if (deleted_.empty() || config_.is_aside) return absl::OkStatus();
   for (const auto& files : deleted_) {
     CATAMARAN_RETURN_IF_ERROR(DestroySegment(*files, Cause::kDeleted));
   }

@@ -33,7 +33,7 @@ class ImageTest : public ::testing::Test {
     image_ = built->image;
   }
   void Run(const metadata::Command& command) {
-    const auto decision = metadata::Handle(command, {}, *image_, {}, random_);
+    const auto decision = metadata::Handle(command, {}, *image_, limits_, random_);
     ASSERT_TRUE(decision.ok()) << decision.status();
     Replay(decision->records);
   }
@@ -95,6 +95,7 @@ class ImageTest : public ::testing::Test {
     Unfence(id);
   }
 
+  metadata::ControllerLimits limits_;
   Random random_{1};
   metadata::ImageRef image_ = std::make_shared<metadata::MetadataImage>();
 };

@@ -8,6 +8,7 @@
 #include "base/file_system.h"
 #include "storage/segment/segment.h"
 #include "tests/sim/three_brokers.h"
+#include "tests/storage/log_harness.h"
 
 namespace catamaran::sim {
 namespace {
@@ -157,6 +158,7 @@ TEST_F(VerifyReplicasTest, DamageOnAllReplicasIsReported) {
   for (int id = 1; id <= 3; ++id) {
     ASSERT_NO_FATAL_FAILURE(Spoil(id, 2));
   }
+  storage::DropCaches();  // or the leader would repair all from its memory
   for (int id = 1; id <= 3; ++id) ExpectDamaged(id, {2});
 }
 

@@ -150,6 +150,13 @@ void Scrubber::EndScrub() {
 
 void Scrubber::ScrubOn() {
   if (replica_.maintaining()) return;
+  // The wanted batch was deleted meanwhile. The damage might hide later ones, so look again.
+  const Offset start = log().log_start();
+  if (scrub_->damage && std::max(scrub_->damage->wanted(), scrub_->log_start) < start) {
+    scrub_->damage.reset();
+    scrub_->batches.clear();
+    scrub_->search = {};
+  }
   std::optional<storage::MaintenanceJob> job;
   if (!scrub_->damage.has_value()) {
     job = log().TakeScrub(scrub_->from, scrub_->to, kScrubStepBytes, scrub_->digest, scrub_->skips);
@@ -222,6 +229,7 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
     const bool is_deleted = found->next < log().log_start();
     if (CanRepair(found->next) && !is_deleted) {
       scrub_->damage = *found;
+      scrub_->log_start = log().log_start();
     } else if (CanRepair(found->next) && LeadsAlone()) {
       scrub_->skips = true;
     } else {

@@ -93,6 +93,7 @@ class Scrubber {
     bool for_move = false;                       // see metadata::MustVerifyForMove
     std::optional<MonotonicTime> all_since;      // set: it's the whole log
     std::optional<storage::ScrubResult> damage;  // at `from`, or before it on the way there
+    Offset log_start{0};                         // when that was found
     BatchSearch search;                          // for the batches there
     Offset repaired{-1};                         // where the last repair began
     int repairs_in_vain = 0;                     // that began there again

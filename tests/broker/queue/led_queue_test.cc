@@ -162,7 +162,13 @@ TEST_F(LedQueueTest, ARecordThatCompactionRemovedWhileItWasLockedIsNotAcquiredAg
   EXPECT_EQ(Get(2, 9, Form::kWholeBatches), "0x2 2x2");
 }
 
-TEST_F(LedQueueTest, ARepeatedAcceptLastsIfOnlyThisLeaderHasCompactedItsRecord) {
+// Before the upgrade is finalized, nothing counts the records that compaction has removed.
+struct UnfinalizedQueueTest : LedQueueTest {
+  UnfinalizedQueueTest() { limits_.first_feature_level = metadata::kFeatureLevelMin; }
+};
+
+TEST_F(UnfinalizedQueueTest, ARepeatedAcceptLastsIfOnlyThisLeaderHasCompactedItsRecord) {
+  ASSERT_EQ(image_->feature_level(), metadata::kFeatureLevelMin);
   Write({"a"});
   const Buffer whole = std::exchange(
       batches_[end_], Buffer::Copy(MakeFillerBatch(Offset(0), Offset(1), LeaderEpoch(0))));

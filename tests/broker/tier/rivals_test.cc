@@ -50,8 +50,9 @@ TEST(TierRivalsTest, LoneObjectsAfterANewOneAreNotOld) {
 
 // The history that stands in for the offsets 0 to 39, which the head lacks. 0: none does.
 // The first `damaged` objects that are tried have no trailer.
-uint32_t StandInForDeleted(StoredObjects objects, const Trust& trust, int damaged = 0) {
-  objects.push_back(Listed(40, 60, 4, 9, 1));
+uint32_t StandInForDeleted(StoredObjects objects, const Trust& trust, int damaged = 0,
+                           int last_upload_from = 40) {
+  objects.push_back(Listed(last_upload_from, 60, 4, 9, 1));
   const std::vector<Row> rows = {
       Row{.height = 2, .base = Offset(40), .end = Offset(60), .object = objects.back().name}};
   Salvage salvage(rows, Offset(0), trust);
@@ -84,7 +85,8 @@ TEST(TierRivalsTest, TheLatestLeaderStandsInForDeletedRecordsUnlessAForkIsKnown)
 TEST(TierRivalsTest, ALaterLeaderOutdatesNoObjectBehindTheDeletedRecords) {
   const Trust trust{
       .unproven_below = Offset(60), .unrivaled_from = Offset(0), .deleted_below = Offset(40)};
-  EXPECT_EQ(StandInForDeleted({Listed(0, 50, 1, 5, 1)}, trust), 5u);
+  const StoredObjects objects = {Listed(0, 50, 1, 5, 1), Listed(40, 50, 2, 6, 1)};
+  EXPECT_EQ(StandInForDeleted(objects, trust, /*damaged=*/0, /*last_upload_from=*/50), 5u);
 }
 
 }  // namespace

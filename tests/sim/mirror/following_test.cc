@@ -236,7 +236,8 @@ TEST_F(FollowingTest, OnlyAPersonSkipsWhatTheSourceHasDeleted) {
 TEST_F(FollowingTest, ADeletedOrRecreatedTopicStays) {
   Write("a");
   Follow();
-  Change(source, metadata::DeleteTopicCommand{"t"});
+  // No client could create a name that is in the trash.
+  Change(source, metadata::DeleteTopicCommand{.name = "t", .purge = true});
   Run();
   EXPECT_THAT(Progress().problem(), HasSubstr("no longer has it"));
   EXPECT_EQ(source.image()->FindTopic("t"), nullptr) << "N6";

@@ -10,7 +10,6 @@ if(CATAMARAN_SANITIZE)
   set(cases --cases=1000)
 endif()
 catamaran_check(NAME sim_storage_scripts COMMAND catamaran_storage_sim --scripts --no-shrink LABELS sim)
-# These depend on the exact bytes that their harms hit. tests/mutations notices if they no longer reach their faults.
+# It depends on the exact bytes that its harms hit. tests/mutations notices if it no longer reaches its fault.
 catamaran_check(NAME sim_storage_hidden_tail COMMAND catamaran_storage_sim --seed=5008195 --no-shrink LABELS sim)
-catamaran_check(NAME sim_storage_repair_in_vain COMMAND catamaran_storage_sim --seed=762866957 --no-shrink LABELS sim)
 catamaran_check(NAME sim_storage_cases COMMAND catamaran_storage_sim --enumerate --start=1 ${cases} TIMEOUT 300 LABELS sim)

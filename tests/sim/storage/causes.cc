@@ -77,10 +77,10 @@ void CheckDestruction(World& world, int broker, const std::string& path, uint64_
       .end = Offset(INT64_MAX),
       .bytes = disk.Stat(path)->size,
       .purpose = storage::SegmentView::Purpose::kRecovery};
-  using Step = storage::SegmentCursor::Step;
+  using Found = storage::SegmentCursor::Step;
   storage::SegmentCursor cursor(view, view.Begin(), view.bytes);
-  for (Step step; (step = cursor.Next().value_or(Step::kEnd)) != Step::kEnd;) {
-    if (step == Step::kDamage || cursor.next_place().position <= from) continue;
+  for (Found step; (step = cursor.Next().value_or(Found::kEnd)) != Found::kEnd;) {
+    if (step == Found::kDamage || cursor.next_place().position <= from) continue;
     const BatchHeader& header = cursor.header();
     const auto batch = history.written().find({header.base_offset, header.leader_epoch});
     if (batch == history.written().end() || !history.IsCommitted(batch->second) ||

@@ -69,6 +69,11 @@ class Scripts {
         {kWrite, kWrite, kWrite, kWrite, deletion, kUntilCheckpoint, Kill(kBroker1),
          StopAhead(kBroker0 | kBroker2), Hurt(0, ".log: missing"), Hurt(2, ".log: missing"),
          kStartAll});
+    // The damaged batch is deleted while the leader asks for it.
+    Add("deletion_during_repair",
+        {kWrite, Keyed(0, Content::kCommit), StopAhead(kAllBrokers),
+         Hurt(1, ".log: wrong bit, control bit", 1), Hurt(0, ".log: foreign file"), kStartAll,
+         step::DeleteRecords{0, 100}});
     // A former leader has a hole at the same offset, but in its own epoch.
     Add("hole_in_earlier_epoch", {kWrite, StopAhead(kBroker0, StopKind::kKill), kUntilCheckpoint,
                                   StopAhead(kBroker1 | kBroker2), Hurt(0, ".log: zeros, header", 1),

@@ -568,6 +568,19 @@ TEST_F(IntactCopyTest, AnUncleanLeaderGoesOnWithoutTheBatchesThatAnAbsentReplica
   EXPECT_EQ(Produce(), absl::OkStatus());
 }
 
+TEST_F(IntactCopyTest, ARepairThatTheDiskDoesNotKeepIsNotRepeatedWithoutEnd) {
+  Rot(kSecond, 4);
+  const std::string damaged = ReadWholeFile(pair_.disk(kSecond), path_, 1 << 20).value();
+  pair_.holds_job = kSecond;
+  for (int jobs = 0; jobs < 100 && pair_.core(kSecond).log()->health().ok(); ++jobs) {
+    pair_.core(kSecond).Scrub(pair_.now());
+    pair_.Run(1);
+    ASSERT_TRUE(pair_.disk(kSecond).Damage(path_, 0, damaged));
+    if (pair_.has_held_job()) pair_.FinishHeldJob(/*holds_next=*/true);
+  }
+  EXPECT_EQ(ReasonOf(pair_.core(kSecond).log()->health()), Reason::kCorruptLog);
+}
+
 TEST_F(IntactCopyTest, ARepairGoesOnBehindABatchThatNoReplicaHas) {
   Zero(kFirst, 2, 8);
   for (uint64_t offset : {3u, 4u}) Rot(kSecond, offset);

@@ -236,6 +236,7 @@ class Pair {
   int answers_lost = 0;       // so many of the next ones to followers that ask how to begin
   // The end of this replica's next maintenance job waits for FinishHeldJob().
   BrokerId holds_job = kNoBroker;
+  bool has_held_job() const { return held_job_.has_value(); }
   void FinishHeldJob(bool holds_next = false) {
     ASSERT_TRUE(held_job_.has_value());
     const BrokerId id = std::exchange(holds_job, holds_next ? holds_job : kNoBroker);

@@ -158,6 +158,21 @@ TEST_F(KafkaRecordsTest, WithoutAcksTheLastRequestIsStoredThoughTheClientHasLeft
   EXPECT_THAT(client_->warning, HasSubstr("acks=0 failed"));
 }
 
+TEST_F(KafkaRecordsTest, OnAnAsyncTopicOnlyAllAcksWaitForAFollower) {
+  AddBroker();
+  const metadata::CreateTopicCommand create{.name = "async",
+                                            .configs = {{"durability", "async"}},
+                                            .assignments = {{BrokerId(0), BrokerId(1)}}};
+  ASSERT_TRUE(broker().Submit(create).ok());
+  for (const int16_t acks : {int16_t{1}, int16_t{-1}}) {
+    ProduceRequest request = Producing(Batch({1}), 0, acks);
+    request.topic_data[0].name = "async";
+    request.timeout_ms = 60'000;
+    Send(std::move(request));
+    EXPECT_EQ(client_->Receive(seconds(1)).has_value(), acks == 1) << "acks=" << acks;
+  }
+}
+
 TEST_F(KafkaRecordsTest, AWrongMaxTimestampIsCorrected) {
   for (const int64_t wrong : {-1, 31}) {
     std::string batch = Batch({10, 30, 20}, {Codec::kGzip});
