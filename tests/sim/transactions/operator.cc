@@ -66,6 +66,7 @@ void SimOperator::ActLater() {
 void SimOperator::DeleteTopic(const TopicPlan& topic) {
   v1::DeleteTopicRequest request;
   request.set_name(topic.name);
+  request.set_purge(random_.OneIn(2));  // a topic in the trash still takes markers
   ledger_.OnDeleting(topic);
   carrier_->Call<v1::DeleteTopicResponse>(AnyBroker(), Method::kDeleteTopic, request,
                                           kOperatorTimeout, [this](const auto& response) {

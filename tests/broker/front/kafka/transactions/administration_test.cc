@@ -39,6 +39,16 @@ TEST_F(KafkaTransactionsTest, DescribeTransactionsHasKafkasStates) {
   }
 }
 
+TEST_F(KafkaTransactionsTest, ACommitWaitsForNoMarkerOfAPurgedTopic) {
+  CreateStuckTopic();
+  Add({0}, "stuck");
+  End(kNewEnd, true);
+  ASSERT_EQ(Transaction().transaction_state, "PrepareCommit");
+  ASSERT_TRUE(broker().Submit(metadata::DeleteTopicCommand{.name = "stuck", .purge = true}).ok());
+  RunFor(std::chrono::seconds(10));
+  EXPECT_EQ(Transaction().transaction_state, "CompleteCommit");
+}
+
 TEST_F(KafkaTransactionsTest, ListTransactionsAppliesEachFilter) {
   const auto listed = [&](const ListTransactionsRequest& request) {
     std::string ids;
