@@ -151,6 +151,7 @@ absl::Status ScrubWork::Mend() {
     files.index.Clear();
   }
   // If the sector is still bad, the same repair would be repeated for ever.
+  files.log.Uncache(segment.bytes);
   FileWindow written(files.log, segment.bytes, bytes.size(), kReadTriesBeforeChange);
   CATAMARAN_ASSIGN_OR_RETURN(const std::string_view there,
                              written.At(place.position, bytes.size()));

@@ -50,6 +50,8 @@ IndexEntry ScrubWork::FindBegin() const {
 
 absl::Status ScrubWork::Verify() {
   using Step = SegmentCursor::Step;
+  // Otherwise the page cache would answer for a disk that has lost the bytes.
+  if (begins_segment) segment.files->log.Uncache(segment.bytes);
   IndexEntry& scrubbed = segment.files->scrubbed;
   IndexEntry at = FindBegin();
   if (scrubbed.offset > at.offset && scrubbed.offset <= from) at = scrubbed;
@@ -127,6 +129,7 @@ std::optional<MaintenanceJob> PartitionLog::TakeScrub(Offset from, Offset to, si
   std::unique_ptr<ScrubWork> work = impl.PlanScrub(from, to, bytes_max);
   work->result.digest = digest;
   work->skips = skips;
+  work->begins_segment = from == std::max(work->segment.base(), state.log_start);
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);
   job.state_->scrub = std::move(work);

@@ -26,9 +26,10 @@ struct ScrubWork {
   Offset from{0};
   Offset to{0};
   size_t bytes_max = 0;
-  bool skips = false;   // damage before `from`
-  ScrubResult result;   // for a repair: the damaged place
-  IndexEntry verified;  // the last batch that was intact
+  bool begins_segment = false;  // `from` is its first offset that isn't deleted
+  bool skips = false;           // damage before `from`
+  ScrubResult result;           // for a repair: the damaged place
+  IndexEntry verified;          // the last batch that was intact
   // For a repair: whole batches, the first of which replaces the damaged one. It stops at `to`.
   std::vector<Buffer> batches;
   bool must_be_proven = false;  // see PartitionLog::RepairFrom()

@@ -23,8 +23,14 @@ void ReplicaCheck::FitTo(Offset log_start, Offset log_end) {
   end = std::min(end, log_end);
   if (log_start <= next) return;
   start = next = log_start;
+  if (awaits_repair()) --found_in_pass;  // it was deleted, and not repaired
   repairs = 0;
   seeks_intact = false;
+}
+
+void ReplicaCheck::StopWaiting() {
+  if (awaits_repair()) ++lost_in_pass;
+  repairs = 0;
 }
 
 bool ReplicaCheck::TakeRead(const storage::ScrubResult& read) {

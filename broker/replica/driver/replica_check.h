@@ -38,6 +38,8 @@ struct ReplicaCheck {
   bool TakeRead(const storage::ScrubResult& read);
   // Notes damage at `next`. False: it has had all its repairs.
   bool TryRepair();
+  // For a repair that goes on: its place counts neither as repaired nor as damage that stays.
+  void StopWaiting();
   // For a report: damage that still waits for its repair counts as damage that stays.
   ReplicaCheck Concluded() const;
 

@@ -9,7 +9,6 @@
 #include "base/text.h"
 #include "broker/clocks/clock_judge.h"
 #include "broker/replica/driver/replica_shard.h"
-#include "storage/segment/segment.h"
 
 namespace catamaran::broker {
 namespace {
@@ -26,18 +25,6 @@ using VerifyStepDone = absl::AnyInvocable<void(VerifyStep, ReplicaCheck)>;
 VerifyStep NoteProblem(VerifyStep step, ReplicaCheck& check, std::string problem) {
   check.problem = std::move(problem);
   return step;
-}
-
-// Blocking. Otherwise the page cache would answer for a disk that has lost the bytes. The kernel
-// keeps the pages that it hasn't written yet. A file that can't be opened fails the read, too.
-void UncacheSegments(FileSystem& fs, const std::string& directory) {
-  const absl::StatusOr<std::vector<FileInfo>> files = fs.List(directory);
-  if (!files.ok()) return;
-  for (const FileInfo& info : *files) {
-    if (!info.name.ends_with(storage::kLogSuffix)) continue;
-    const auto file = fs.Open(Cat(directory, "/", info.name), OpenMode::kRead);
-    if (file.ok()) (*file)->Uncache(info.size);
-  }
 }
 
 // What keeps the log from being read now. nullopt: nothing does. A failed log or a hole is waited
@@ -64,29 +51,20 @@ std::optional<VerifyStep> FindVerifyObstacle(const ReplicaCore& core, ReplicaChe
                          hole.to.value() - 1, ", and waits for another replica that has them."));
 }
 
-void BeginVerifyPass(ReplicaShard& shard, const ShardReplica& replica, bool is_in_sync,
-                     ReplicaCheck check, VerifyStepDone done) {
+VerifyStep BeginVerifyPass(const ShardReplica& replica, bool is_in_sync, ReplicaCheck& check) {
   if (check.passes >= kVerifyPassesMax) {
-    check.problem = Cat("The log was opened again ", kVerifyPassesMax, " times while it was read.");
-    return done(VerifyStep::kEnded, std::move(check));
+    return NoteProblem(
+        VerifyStep::kEnded, check,
+        Cat("The log was opened again ", kVerifyPassesMax, " times while it was read."));
   }
   // A log that replaces a damaged one is empty at first.
   if (check.passes > 0 && !is_in_sync) {
-    check.problem = "The log is being copied again or was reopened, and isn't in sync yet.";
-    return done(VerifyStep::kWaits, std::move(check));
+    return NoteProblem(VerifyStep::kWaits, check,
+                       "The log is being copied again or was reopened, and isn't in sync yet.");
   }
   const storage::PartitionLog& log = *replica.core.log();
   check.BeginPass(replica.verified_log_id, log.log_start(), log.end());
-  if (check.next >= check.end) return done(VerifyStep::kAdvanced, std::move(check));
-  shard.seams().pool->Submit(
-      IoLane::kBackground,
-      [fs = shard.seams().fs, directory = log.identity().directory] {
-        UncacheSegments(*fs, directory);
-      },
-      shard.executor(),
-      [begun = std::move(check), then = std::move(done)]() mutable {
-        then(VerifyStep::kAdvanced, std::move(begun));
-      });
+  return VerifyStep::kAdvanced;
 }
 
 VerifyStep EndVerifyPass(bool is_in_sync, ReplicaCheck& check) {
@@ -143,8 +121,9 @@ void TakeVerifyStep(ReplicaShard& shard, ReplicaCheck check, VerifyStepDone done
     replica->verified_log_id = std::max<int64_t>(shard.Now().wall.value(), 1);
   }
   if (check.log_id != replica->verified_log_id) {
-    return BeginVerifyPass(shard, *replica, is_in_sync, std::move(check), std::move(done));
+    return end_with(BeginVerifyPass(*replica, is_in_sync, check));
   }
+  if (!is_in_sync) check.end = core.log()->end();  // it's still copying older records
   check.FitTo(core.log()->log_start(), core.log()->end());
   if (check.next >= check.end) return end_with(EndVerifyPass(is_in_sync, check));
   if (!core.Verify(check.next, check.end, /*skips=*/check.damaged_offsets > 0, shard.Now())) {
@@ -259,6 +238,7 @@ void ReplicaVerifier::EndReplicaIfStalled() {
   if (check.found() == 0) ++place_.stalls;
   if (check.problem.empty()) check.problem = "The disk doesn't answer.";
   check.problem += Cat(" The verification waited ", ToMillis(kVerifyStallMax) / 1'000, " s.");
+  check.StopWaiting();
   EndReplica(/*is_reported=*/true);
 }
 

@@ -65,6 +65,7 @@ void ReplicaShard::OnMaintenanceDone(const ReplicaRef& replica, storage::Mainten
   }
   if (compacted.run_ended) counters.Add(Counter::kCompactionRuns);
   const bool has_loaded = job.status().ok() && replica->core.truncating();
+  if (has_loaded) replica->verified_log_id = 0;  // a verification begins it again
   auto on_verified = std::exchange(replica->on_verified, nullptr);
   absl::StatusOr<storage::ScrubResult> verified;
   if (on_verified != nullptr && job.status().ok()) verified = *job.scrubbed();

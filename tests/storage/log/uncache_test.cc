@@ -1,4 +1,4 @@
-// Which bytes a checkpoint takes out of the page cache.
+// Which bytes a checkpoint or a scrub takes out of the page cache.
 #include "gtest/gtest.h"
 #include "tests/storage/log_harness.h"
 #include "tests/storage/other_file_system.h"
@@ -61,6 +61,21 @@ TEST(UncacheTest, OnlyALogThatNobodyReadsGivesUpAllButItsEnd) {
   EXPECT_EQ(UncachedMebibytes(/*expects_readers=*/false, /*compact=*/false), 2u);
   EXPECT_EQ(UncachedMebibytes(/*expects_readers=*/true, /*compact=*/false), 0u);
   EXPECT_EQ(UncachedMebibytes(/*expects_readers=*/false, /*compact=*/true), 0u);
+}
+
+TEST(UncacheTest, AScrubReadsEachSegmentFromTheDisk) {
+  sim::SimFileSystem disk(1);
+  UncacheWatch watch(&disk);
+  LogHarness harness(watch);
+  ASSERT_TRUE(harness.Open().ok());
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(harness.Append(BatchSpec()).ok());
+  ASSERT_TRUE(harness.DeleteRecords(Offset(1)).ok());
+  for (const int64_t from : {1, 2, 3}) {
+    MaintenanceJob step = harness.log().TakeScrub(Offset(from), Offset(4), 1, 0).value();
+    step.Run();
+    ASSERT_TRUE(harness.log().FinishMaintenance(std::move(step)).ok());
+    EXPECT_EQ(watch.uncached, static_cast<uint64_t>(harness.log().stats().size_bytes));
+  }
 }
 
 }  // namespace

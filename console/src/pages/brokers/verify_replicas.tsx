@@ -29,6 +29,7 @@ async function verify(
   const found: Found = { replicas: 0, readBytes: 0, noted: [], failures: [] };
   for (const [broker, replicas] of expected) {
     const before = found.replicas;
+    let unfinished: Found["noted"] = [];
     try {
       for (let resume_token = "", finished = false; !finished; ) {
         const part = await call("BrokerService/VerifyReplicas", { broker_id: broker, topic, resume_token }, signal);
@@ -38,6 +39,7 @@ async function verify(
           found.readBytes += Number(replica.read_bytes);
           if (replica.verdict !== "REPLICA_VERDICT_INTACT") found.noted.push({ ...replica, broker });
         }
+        unfinished = part.current ? [{ ...part.current, broker }] : [];
         const read = bytes(found.readBytes + Number(part.current?.read_bytes ?? 0));
         report(`Reading on broker ${broker}. So far: ${plural(found.replicas, "replica")}, ${read}.`);
       }
@@ -45,6 +47,7 @@ async function verify(
       if (missing > 0) found.failures.push(`Broker ${broker} has no result for ${plural(missing, "replica")}.`);
     } catch (error) {
       if (signal.aborted) throw error;
+      found.noted.push(...unfinished);
       found.failures.push(`Broker ${broker} didn't finish: ${ApiError.of(error).message}`);
     }
   }
