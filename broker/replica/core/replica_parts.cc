@@ -124,6 +124,9 @@ bool ReplicaParts::ReloadIfFilesAreLost() {
 
 // The log's state is new.
 void ReplicaParts::OnLoaded() {
+  // An unclean election or a rewind voids the remembered log start with its mark. The offsets below
+  // it can have new records, so it must not pass to a later mark.
+  if (!replica.IsCurrent(replica.remembered.end)) replica.remembered = {};
   replica.remembered.end = std::max(replica.remembered.end, replica.log->once_committed());
   replica.RestoreHighWatermark();
   scrubber.TakeSuspect();

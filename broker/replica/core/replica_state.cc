@@ -68,14 +68,17 @@ LogMark ReplicaState::Committed() const {
   return mark.epoch >= partition.unclean_epoch ? mark : LogMark();
 }
 
+// A mark has no epoch if all committed records were deleted.
+bool ReplicaState::IsCurrent(const LogMark& mark) const {
+  return std::max(mark.epoch, LeaderEpoch(0)) >= partition.unclean_epoch;
+}
+
 Offset ReplicaState::DeletedBefore() const {
   const LogMark& mark = remembered.end;
   const bool is_in_hole = absl::c_any_of(log->holes(), [&mark](const storage::LogHole& hole) {
     return mark.end > hole.from && mark.end <= hole.to;
   });
-  // The mark has no epoch if all committed records were deleted.
-  const bool is_current = std::max(mark.epoch, LeaderEpoch(0)) >= partition.unclean_epoch;
-  const bool holds = is_current && (log->Has(mark) || is_in_hole);
+  const bool holds = IsCurrent(mark) && (log->Has(mark) || is_in_hole);
   return std::max(partition.log_start, holds ? remembered.log_start : Offset(0));
 }
 

@@ -83,7 +83,8 @@ struct ReplicaState {
     const Offset start = std::min(partition.tier->start, high_watermark);
     return partition.tier->has_begun ? start : std::max(start, local);
   }
-  Offset DeletedBefore() const;  // as the metadata and this broker's memory say
+  bool IsCurrent(const LogMark& mark) const;  // no unclean election or rewind has come after it
+  Offset DeletedBefore() const;               // as the metadata and this broker's memory say
   // Raises the high watermark to what is known of it, but not into a hole.
   void RestoreHighWatermark();
   void Become(ReplicaPhase next);  // CHECKs the transition

@@ -581,6 +581,22 @@ TEST_F(IntactCopyTest, ARepairThatTheDiskDoesNotKeepIsNotRepeatedWithoutEnd) {
   EXPECT_EQ(ReasonOf(pair_.core(kSecond).log()->health()), Reason::kCorruptLog);
 }
 
+TEST_F(IntactCopyTest, ADeletionFromBeforeAnUncleanElectionTakesNoLaterRecords) {
+  const storage::CommittedMark before{{pair_.core(kFirst).log()->last_epoch(), Offset(20)},
+                                      /*log_start=*/Offset(14)};
+  pair_.LeadUncleanly(kFirst);
+  pair_.Admit();
+  for (int i = 0; i < 5; ++i) pair_.Write("later", "value");
+  pair_.DeleteBefore(Offset(11));
+  pair_.remembers = false;
+  pair_.RestartBoth(config_, [this] { RemoveCheckpoints(kFirst); });
+  pair_.core(kFirst).Remember(before);
+  pair_.Lead(kFirst, /*both=*/true);
+  pair_.Run(30);
+  EXPECT_EQ(pair_.core(kFirst).log()->log_start(), Offset(11));
+  EXPECT_EQ(pair_.core(kFirst).committed().log_start, Offset(11));
+}
+
 TEST_F(IntactCopyTest, ARepairGoesOnBehindABatchThatNoReplicaHas) {
   Zero(kFirst, 2, 8);
   for (uint64_t offset : {3u, 4u}) Rot(kSecond, offset);
