@@ -253,8 +253,10 @@ class TwoBrokers(WithBroker):
         self.assertFalse(absent["intact"])
         self.assertEqual([each["verdict"] for each in absent["replicas"]], ["intact", "unchecked"])
         self.assertEqual([each["broker_id"] for each in absent["failed_brokers"]], [2])
-        self.second.start()
-        self.run_cli("broker", "check-restart", "2", "--after", "--wait=60s")
+        self.broker.kill()  # or it would repair both replicas from its memory
+        for broker in (self.broker, self.second):
+            broker.start()
+        self.run_cli("cluster", "health", "--exit-when-healthy=60s")
 
         for broker in (self.broker, self.second):
             spoil(broker, b"second")
