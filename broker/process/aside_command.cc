@@ -126,8 +126,7 @@ absl::StatusOr<std::string> DescribeTornEnds(FileSystem& fs, const std::string& 
     for (const storage::TornFile& file : files.value_or(std::vector<storage::TornFile>()))
       numbers.insert(file.number);
     for (const int32_t number : numbers) {
-      text += Cat(data, "/", entry.name,
-                  "  a torn end. 'catamarand inspect-log' reads it with --torn ", number, ".\n");
+      text += Cat("  catamarand inspect-log ", data, "/", entry.name, " --torn ", number, "\n");
     }
   }
   return text;
@@ -144,7 +143,8 @@ absl::Status PrintAside(const std::string& data, std::FILE* out) {
                 "\n");
   }
   CATAMARAN_ASSIGN_OR_RETURN(const std::string torn, DescribeTornEnds(*fs, data));
-  return PrintOutput(text + torn, out);
+  if (!torn.empty()) text += Cat("Torn ends, which health doesn't report:\n", torn);
+  return PrintOutput(text, out);
 }
 
 absl::Status ConfirmLoss(const std::string& data, std::FILE* out) {

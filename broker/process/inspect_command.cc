@@ -29,7 +29,7 @@ aside. Prints its files, offsets and leader epochs, and all damage. Never change
   --to OFFSET        The last record to print (default: the log's last one).
   --all              Also prints aborted transactions, markers and refuted batches.
   --torn NUMBER      Reads the files *.NUMBER.torn instead of the segments: the bytes that a start
-                     has cut off the log's end. The bytes before the cut show as damaged.
+                     has cut off the log's end.
   --topic-id ID      Whose the segments are (default: as the directory's files say).
   --partition N      The same for the partition.
 
@@ -299,6 +299,8 @@ absl::Status RunInspectCommand(const std::vector<std::string>& arguments, std::F
   if (has_records)
     CATAMARAN_RETURN_IF_ERROR(PrintInspected(*std::move(log), parsed, out, warnings));
   if (is_intact) return absl::OkStatus();
+  if (parsed.hints.torn_end > 0)
+    return MakeError(Reason::kCorruptLog, "A torn end has only a part of its segment.");
   return MakeError(
       Reason::kCorruptLog,
       Cat("The log is damaged.",

@@ -41,6 +41,8 @@ class LogInspector {
     }
     if (!segments.empty()) CATAMARAN_RETURN_IF_ERROR(Scan(segments));
     AddMissingBefore(known_end_);
+    if (hints.torn_end > 0 && !log_.ranges.empty() && log_.ranges[0].state == State::kDamaged)
+      log_.ranges[0].text = "not in this file: the log has kept them, or they are torn";
     if (has_seals_ && !Has(kHistoryFile)) Note(kHistoryFile, "is missing", /*is_damaged=*/true);
     if (other_salt_.has_value() && !proven_salt_.has_value() && salts_.back() != hints.salt) {
       return LogInspector(fs_, directory_, other_salt_).Run(hints);

@@ -132,13 +132,13 @@ class Logins(unittest.TestCase):
         self.api.create_topic("locks", configs={"table": "write", "cleanup.policy": "compact",
                                                 "min.compaction.lag.ms": "120000"})
         self.addCleanup(self.api.call, "TopicService/DeleteTopic", name="locks")
-        self.addCleanup(self.tab.call, "Page.navigate", url="about:blank")  # it would poll the deleted topic
         self.api.call("TableService/WriteKeys", topic="locks", changes=[{"key": "aw==", "value": "dg=="}])
         self.api.call("SecurityService/UpdateUser", name="rita", password=PASSWORD)
         self.api.call("SecurityService/CreateAcls", acls=[
             {"principal": "User:rita", "resource": "ACL_RESOURCE_TOPIC", "name": "locks",
              "operation": "ACL_OPERATION_READ"}])
         self.addCleanup(self.api.call, "SecurityService/DeleteAcls", filters=[{"principal": "User:rita"}])
+        self.addCleanup(self.tab.call, "Page.navigate", url="about:blank")  # it would poll without the right
         self.tab.open("topics/locks/keys")
         self.log_in(self.tab, "rita")
         self.tab.click("k")

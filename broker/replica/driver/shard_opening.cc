@@ -102,14 +102,15 @@ void ReplicaShard::OnOpened(const ReplicaRef& replica, storage::OpenJob job, con
       NoteTailAside(**log);
     } else if (stats.truncated_bytes > 0) {
       seams_.counters->Add(Counter::kLogTailsCut);
-      Warn(absl::StrCat("the last ", stats.truncated_bytes, " bytes of ", job.identity.directory,
-                        " weren't a complete batch and were truncated. The log ends at offset ",
-                        (*log)->end().value(),
-                        ". A crash leaves such bytes, but so does a damaged file: 'catamaran "
-                        "cluster health' says if committed records are missing",
-                        stats.torn_end > 0 ? absl::StrCat(". They are kept in the files *.",
-                                                          stats.torn_end, ".torn")
-                                           : ""));
+      const std::string kept = absl::StrCat(". 'catamarand inspect-log --torn ", stats.torn_end,
+                                            "' reads the bytes that were cut");
+      Warn(absl::StrCat(
+          "the last ", stats.truncated_bytes, " bytes of ", job.identity.directory,
+          " were cut off, since they begin with an incomplete batch. The log ends at offset ",
+          (*log)->end().value(),
+          ". A crash leaves such bytes, but so does a damaged file: 'catamaran cluster health' "
+          "says if records of a sync topic are missing",
+          stats.torn_end > 0 ? kept : ""));
     }
   } else {
     Warn(absl::StrCat("can't open the log of ", job.identity.directory, ": ",

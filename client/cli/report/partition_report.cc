@@ -111,13 +111,14 @@ std::string DescribeMoves(const std::vector<PlannedMove>& moves) {
 }
 
 Report MoveReport(MoveOutcome outcome, const std::vector<PlannedMove>& moves) {
-  Report report = Tabulate(moves, [](const PlannedMove& move) {
+  const bool cancels = outcome == MoveOutcome::kCancelled || outcome == MoveOutcome::kWouldCancel;
+  Report report = Tabulate(moves, [cancels](const PlannedMove& move) {
     const client::TopicPartition& partition = move.assignment.partition;
     return Row{Field("", NameOf(partition.topic, partition.partition)),
                Column("TOPIC", "topic", partition.topic),
                Column("PARTITION", "partition", partition.partition),
                Column("FROM", "replicas_before", move.assignment.expected_replicas),
-               Column("TO", "replicas", move.assignment.replicas),
+               Column(cancels ? "NO LONGER TO" : "TO", "replicas", move.assignment.replicas),
                Bytes("TO COPY", "bytes_to_copy", move.bytes)};
   });
   report.document = Members({{"outcome", moves.empty() ? "unchanged" : NameOf(outcome)},

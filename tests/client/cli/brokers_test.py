@@ -263,6 +263,38 @@ class TwoBrokers(WithBroker):
         self.assertIn(b"cars-0 on broker 1: The offsets 1 to 1 are damaged.\n",
                       self.run_cli("topic", "verify", "cars", code=10).stdout)
 
+    def test_a_torn_end_is_kept_without_an_alarm(self):
+        def on_disk(*words, code=0):
+            result = subprocess.run([brokers.CATAMARAND, *words], capture_output=True, text=True, check=False)
+            self.assertEqual(result.returncode, code, result.stderr)
+            return result.stdout
+
+        self.run_cli("topic", "create", "cars", "--assignment", "2", "--config", "durability=async")
+        for value in ("first", "second" * 300, "third"):
+            self.run_cli("produce", "cars", "--value", value)
+        self.second.kill()
+        log = self.second.data / "cars-0"
+        with (log / f"{0:020}.log").open("r+b") as file:
+            file.seek(512)
+            file.write(bytes(512))
+        (self.second.data / "high-watermarks").unlink(missing_ok=True)
+        self.second.start()
+        self.run_cli("cluster", "health", "--exit-when-healthy=60s")
+        self.assertIn(f"inspect-log {log} --torn 1\n", on_disk("aside", "list", self.second.data))
+        records = on_disk("inspect-log", log, "--torn", "1", "--records", "json", code=10)
+        self.assertEqual([json.loads(line)["value"] for line in records.splitlines()], ["third"])
+        on_disk("inspect-log", log, "--torn", "2", code=2)
+
+    def test_a_cancel_waits_until_the_new_replica_is_gone(self):
+        self.run_cli("topic", "create", "cars", "--assignment", "1")
+        for _ in range(20):
+            self.run_cli("produce", "cars", "--value", "x" * 100_000)
+        self.run_cli("config", "set", "cluster", "moves.bytes_per_second=1kB")
+        self.run_cli("partition", "reassign", "cars", "--replicas", "2", "--yes")
+        self.assertIn(b"NO LONGER TO", self.run_cli("partition", "reassign", "cars", "--cancel", "--wait=60s").stdout)
+        self.assertEqual([each["replicas"] for each in self.json_of("partition", "describe", "cars")["partitions"]],
+                         [[1]])
+
     def test_a_broker_knows_its_own_configuration(self):
         def level():
             settings = self.json_of("config", "get", "broker/2", "limits.calls")["settings"]

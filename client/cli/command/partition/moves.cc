@@ -140,6 +140,7 @@ Outcome MoveCommand::Cancel(const PartitionFilter& wanted) {
   for (const PlannedMove& move : moves) assignments.push_back({move.assignment.partition, {}});
   if (!moves.empty())
     CATAMARAN_RETURN_IF_ERROR(admin_->ReassignPartitions(assignments, dry_run_).status());
+  if (wait_.has_value() && !dry_run_) CATAMARAN_RETURN_IF_ERROR(AwaitEnd(moves).status());
   return Show(MoveReport(dry_run_ ? MoveOutcome::kWouldCancel : MoveOutcome::kCancelled, moves));
 }
 
