@@ -33,6 +33,8 @@ bool IsUnsettled(Method method, const absl::Status& status, int brokers) {
   if (!GetErrorDetail(status).has_value()) return true;
   // The controller answers for the trash.
   if (IsOfTrash(method) && ReasonOf(status) == Reason::kUnknownTopic) return false;
+  // No group reads a topic that is swapped, but that can't be shown while a coordinator is away.
+  if (IsOfTrash(method) && ReasonOf(status) == Reason::kGroupNotEmpty) return true;
   // A broker that lags, with a full disk for instance, doesn't know a topic that was just made.
   if (brokers > 1 && ReasonOf(status) == Reason::kUnknownTopic) return true;
   // Brokers that a topic needs are down.
