@@ -12,14 +12,15 @@ catamaran_library(
   EXCEPTIONS)
 catamaran_library(
   NAME catamaran_replica
-  SOURCES replica/core/agreement.cc replica/core/batch_search.cc replica/core/hole_filler.cc replica/core/reporter.cc
+  SOURCES replica/core/agreement.cc replica/core/giver.cc replica/core/hole_walk.cc replica/core/reporter.cc
+          replica/core/inquiry.cc replica/core/known_damage.cc replica/core/repair.cc replica/core/ruling.cc
           replica/core/follower.cc replica/core/hidden_batches.cc replica/core/in_sync.cc replica/core/leader.cc
           replica/core/leader_sessions.cc replica/core/maintainer.cc replica/core/not_leading.cc
           replica/core/pending_acks.cc replica/core/producer_charges.cc replica/core/producer_search.cc
           replica/core/producer_successors.cc replica/core/produces.cc
           replica/core/read_budget.cc
           replica/core/readers.cc replica/core/rebuilder.cc replica/core/replica_core.cc replica/core/replica_parts.cc
-          replica/core/replica_state.cc replica/core/scrubber.cc replica/core/scrubber_peers.cc
+          replica/core/replica_state.cc replica/core/scrubber.cc
           replica/core/mirrored_writes.cc replica/core/tier_link.cc replica/driver/old_read_pace.cc
   DEPS catamaran_storage catamaran_metadata)
 catamaran_library(

@@ -33,9 +33,10 @@ absl::StatusOr<bool> Exists(FileSystem& fs, const std::string& path) {
 
 // Leaves a checkpoint, so that the next look reads no records.
 absl::Status Outline(FileSystem& fs, AsideLog* kept) {
-  CATAMARAN_ASSIGN_OR_RETURN(const bool is_rival,
-                             Exists(fs, Cat(kept->directory, "/", kRivalFile)));
-  if (is_rival) {
+  const absl::StatusOr<FileInfo> rival = fs.Stat(Cat(kept->directory, "/", kRivalFile));
+  if (!rival.ok() && !absl::IsNotFound(rival.status())) return rival.status();
+  if (rival.ok()) {
+    kept->is_rejected = rival->size > 0;
     return MakeError(Reason::kCorruptLog,
                      "It has batches that are damaged, or contradict the partition's log. "
                      "'catamarand inspect-log' reads them.");
@@ -100,8 +101,13 @@ absl::StatusOr<std::string> MakePlaceAside(FileSystem& fs, const std::string& na
   return NoPlaceAside();
 }
 
-absl::Status MarkAsRival(FileSystem& fs, const std::string& directory) {
-  CATAMARAN_RETURN_IF_ERROR(fs.Open(Cat(directory, "/", kRivalFile), OpenMode::kCreate).status());
+absl::Status MarkAsRival(FileSystem& fs, const std::string& directory, Rivalry rivalry) {
+  CATAMARAN_ASSIGN_OR_RETURN(const auto file,
+                             fs.Open(Cat(directory, "/", kRivalFile), OpenMode::kCreate));
+  if (rivalry == Rivalry::kOwnLog) {
+    CATAMARAN_RETURN_IF_ERROR(file->WriteAt(0, "rejected\n"));
+    CATAMARAN_RETURN_IF_ERROR(file->SyncData());
+  }
   return fs.SyncDirectory(directory);
 }
 

@@ -27,7 +27,8 @@ struct AsideLog {
   std::string directory;  // "aside/0/orders-3"
   std::string name;       // "orders-3"
   TopicPartitionId partition;
-  absl::Status damage;  // why it can't be opened. Its offsets are unknown then
+  absl::Status damage;       // why it can't be opened. Its offsets are unknown then
+  bool is_rejected = false;  // see Rivalry::kOwnLog
   Offset start{0};
   Offset end{0};
   std::vector<EpochStart> epochs;
@@ -45,7 +46,12 @@ absl::StatusOr<std::string> MakePlaceAside(FileSystem& fs, const std::string& na
 
 // The log contradicts its partition's in a way that epochs don't show. Once it's set aside, it's
 // never opened, and never removed because the partition seems to have its records.
-absl::Status MarkAsRival(FileSystem& fs, const std::string& directory);
+enum class Rivalry : uint8_t {
+  kLeader,  // it has other committed batches than the leader, whose batches can be the wrong ones
+  kOwnLog,  // a start has rejected these bytes, and has left it to the other replicas to fill in
+};
+absl::Status MarkAsRival(FileSystem& fs, const std::string& directory,
+                         Rivalry rivalry = Rivalry::kLeader);
 absl::Status MoveLogAside(FileSystem& fs, const std::string& name);
 
 // Moves the quorum's store and all logs. Repeat it after a failure.

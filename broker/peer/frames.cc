@@ -235,7 +235,7 @@ LogMark ReadMark(ByteReader& in) {
 
 BatchRequest ReadBatchRequest(uint64_t session, ByteReader& in) {
   BatchRequest request{session, ReadOffset(in), ReadMark(in)};
-  request.need = ReadUpTo(BatchRequest::Need::kGuessed, in);
+  request.need = ReadUpTo(BatchRequest::Need::kUnproven, in);
   request.epoch_before = LeaderEpoch(in.ReadBigEndian<int32_t>());
   if (request.from < Offset(0) || request.mark.end <= request.from) in.Fail();
   return request;

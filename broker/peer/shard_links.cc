@@ -18,6 +18,7 @@ constexpr size_t kFrameBytes = 1 << 20;
 // A link whose other side takes nothing is given up when so much waits for it: positions and
 // answers beside the copies, which have a bound of their own.
 constexpr size_t kBlockedBytesMax = 256u << 20;
+constexpr Duration kTellOfSendingEvery = std::chrono::milliseconds(250);
 constexpr char kExpressChannelSuffix[] = "-express";
 
 }  // namespace
@@ -68,6 +69,8 @@ struct ShardLinks::Link {
   size_t blocked_bytes = 0;
   PieceSender pieces_out;
   PieceReceiver pieces_in;
+  std::optional<MonotonicTime> frame_began = {};  // of one that hasn't arrived whole yet
+  MonotonicTime told_of_sending = {};
 };
 
 ShardLinks::ShardLinks(const ReplicationHubOptions& options,
@@ -133,7 +136,14 @@ ConnectionEvents ShardLinks::EventsOf(const LinkRef& link) {
   const std::weak_ptr<Link> weak = link;
   ConnectionEvents events;
   events.on_message = [this, weak](const Buffer& frame) { OnFrame(weak.lock(), frame); };
-  events.on_progress = [this, weak] { weak.lock()->heard = options_.clock->Now(); };
+  events.on_progress = [this, weak] {
+    const LinkRef busy = weak.lock();
+    busy->heard = options_.clock->Now();
+    // Of a follower's frames, only an answer to a repair takes that long.
+    if (!busy->frame_began.has_value()) busy->frame_began = busy->heard;
+    if (busy->peer.is_follower && busy->heard >= *busy->frame_began + kTellOfSendingEvery)
+      TellOfSending(*busy);
+  };
   events.on_writable = [weak] { weak.lock()->Flush(); };
   events.on_closed = [this, weak](const absl::Status&) { Drop(weak.lock()); };
   return events;
@@ -141,6 +151,7 @@ ConnectionEvents ShardLinks::EventsOf(const LinkRef& link) {
 
 void ShardLinks::OnFrame(const LinkRef& link, const Buffer& frame) {
   link->heard = options_.clock->Now();
+  link->frame_began.reset();
   if (!link->ready) return link->peer.is_follower ? OnHello(link, frame) : OnAnswer(link, frame);
   absl::StatusOr<std::vector<LinkMessage>> messages = ParseFrame(frame);
   if (const absl::Status valid = messages.ok() ? OnPieces(link, &*messages) : messages.status();
@@ -159,6 +170,7 @@ absl::Status ShardLinks::OnPieces(const LinkRef& link, std::vector<LinkMessage>*
     if (link->connection == nullptr) return absl::CancelledError("A link to a broker is blocked.");
     if (const Piece* const piece = std::get_if<Piece>(&message)) {
       CATAMARAN_ASSIGN_OR_RETURN(std::optional<PeerMessage> whole, link->pieces_in.Add(*piece));
+      TellOfSending(*link);
       if (whole.has_value()) message = *std::move(whole);
       Append(link, PieceTaken{});
     } else if (std::holds_alternative<PieceTaken>(message)) {
@@ -167,6 +179,13 @@ absl::Status ShardLinks::OnPieces(const LinkRef& link, std::vector<LinkMessage>*
     }
   }
   return absl::OkStatus();
+}
+
+void ShardLinks::TellOfSending(Link& link) {
+  if (!link.ready || link.heard < link.told_of_sending + kTellOfSendingEvery) return;
+  link.told_of_sending = link.heard;
+  OnShardsOf(link.peer.lane,
+             [peer = link.peer.broker](ShardLinks& shard) { shard.sink_->OnPeerSending(peer); });
 }
 
 void ShardLinks::Distribute(const LinkRef& link, std::vector<LinkMessage> messages) {

@@ -50,6 +50,7 @@ class ShardLinks {
   ConnectionEvents EventsOf(const LinkRef& link);
   void OnFrame(const LinkRef& link, const Buffer& frame);
   absl::Status OnPieces(const LinkRef& link, std::vector<LinkMessage>* messages);
+  void TellOfSending(Link& link);
   void Distribute(const LinkRef& link, std::vector<LinkMessage> messages);
   void Forward(const LinkRef& link, PeerMessage message);
   void SendPieces(const LinkRef& link);

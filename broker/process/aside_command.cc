@@ -102,7 +102,7 @@ absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
   std::string damaged;
   for (from = std::max(from, log->log_start()); from < log->end();) {
     const absl::StatusOr<Offset> next = PrintFrom(*log, from, out);
-    const auto range = next.ok() ? std::nullopt : log->PlanDamageSurvey(from)();
+    const auto range = next.ok() ? std::nullopt : log->damage().PlanDamageSurvey(from)();
     if (range.has_value()) {
       damaged += Cat(damaged.empty() ? "" : ", ", from.value(), " to ", range->to.value() - 1);
     } else {

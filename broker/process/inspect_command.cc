@@ -213,14 +213,15 @@ absl::Status PrintInspected(storage::LogInspection log, const InspectArguments& 
                             arguments.to.value_or(Offset(INT64_MAX))};
   bool has_warned = false;
   bool has_skipped = false;
-  const auto print = [&](const storage::SegmentCursor& batch, Outcome outcome) {
+  const auto print = [&](const storage::ProvenBatch& batch, Outcome outcome) {
     const bool is_marker = batch.header().is_control();
     if (!arguments.all && (is_marker || outcome == Outcome::kAborted)) return absl::OkStatus();
     if (outcome == Outcome::kOpen && !std::exchange(has_warned, true)) {
       std::fputs(
           Cat("Warning: the output has transactions that might have been aborted, the first at "
               "offset ",
-              batch.place().offset.value(), ". '--records json --all' marks them as undecided.\n")
+              batch.header().base_offset.value(),
+              ". '--records json --all' marks them as undecided.\n")
               .c_str(),
           warnings);
     }
@@ -234,10 +235,10 @@ absl::Status PrintInspected(storage::LogInspection log, const InspectArguments& 
     absl::Status status = PrintJsonRecords(batch.bytes(), selection, out);
     if (status.ok() || ReasonOf(status) == Reason::kStorageFailed) return status;
     has_skipped = true;
-    return PrintOutput(
-        Cat("offsets ", batch.place().offset.value(), " to ", batch.header().last_offset().value(),
-            ": the records can't be decoded. ", std::string(status.message()), "\n"),
-        warnings);
+    return PrintOutput(Cat("offsets ", batch.header().base_offset.value(), " to ",
+                           batch.header().last_offset().value(), ": the records can't be decoded. ",
+                           std::string(status.message()), "\n"),
+                       warnings);
   };
   const absl::Status printed =
       VisitInspectedBatches(log.ranges, selection.from, selection.to, print);

@@ -83,9 +83,9 @@ LogComparison CompareLogs(const std::map<BrokerId, BrokerInfo>& brokers,
   }
   candidates = Longest(std::move(candidates));
   if (!candidates.empty()) {
-    // A damaged log might be longer only by a tail that was never acknowledged, and can't be
-    // copied.
-    const bool tries_damaged = result.sound.empty() || candidates_stay;
+    // A damaged log might be longer only by a torn end. Once it leads, it can find that out from a
+    // replica that is still a candidate, or from all others. Otherwise the partition would wait.
+    const bool tries_damaged = result.sound.empty() || candidates_stay || result.absent.empty();
     std::erase_if(others, [&](const LogEnd* log) {
       return !Continues(*log, *candidates.front(), state) || log->has_made_way ||
              (log->is_damaged && !tries_damaged);

@@ -95,7 +95,7 @@ absl::StatusOr<bool> Compaction::NextBatch(const std::vector<Segment>& segments)
   }
   CATAMARAN_ASSIGN_OR_RETURN(const bool more, NextOrDamage(*walk_));
   if (more) {
-    bytes_read_ += walk_->header().size_bytes();
+    bytes_read_ += walk_->batch().header().size_bytes();
     return true;
   }
   walk_.reset();
@@ -124,7 +124,7 @@ absl::Status Compaction::ReadOne() {
 }
 
 void Compaction::ReadKeys() {
-  const BatchHeader& header = walk_->header();
+  const BatchHeader& header = walk_->batch().header();
   if (header.next_offset() <= plan_.dirty_from || header.is_control()) return;
   if (header.is_transactional()) {
     if (!ends_found_) {
@@ -140,7 +140,7 @@ void Compaction::ReadKeys() {
   NoteWriter(header);
   keys_.clear();
   std::optional<Offset> full_at;
-  const auto read = filter_.Run(walk_->bytes(), [&](const FilteredRecord& record) {
+  const auto read = filter_.Run(walk_->batch().bytes(), [&](const FilteredRecord& record) {
     if (full_at.has_value() || !record.key.has_value() || record.offset < plan_.dirty_from) {
       return true;
     }
@@ -198,11 +198,11 @@ absl::Status Compaction::FindEndOnce() {
     ++ends_next_;
     return absl::OkStatus();
   }
-  const BatchHeader& header = ends_scan_->header();
+  const BatchHeader& header = ends_scan_->batch().header();
   bytes_read_ += header.size_bytes();
   if (header.next_offset() > plan_.high_watermark) return end_search();
   if (!header.is_control() || !header.is_transactional()) return absl::OkStatus();
-  const std::optional<Marker> marker = ParseMarker(ends_scan_->bytes());
+  const std::optional<Marker> marker = ParseMarker(ends_scan_->batch().bytes());
   if (!marker.has_value()) return absl::OkStatus();
   const bool fits = outcomes_.Add(header.producer_id, header.base_offset, marker->commits);
   return fits ? absl::OkStatus() : end_search();
@@ -214,7 +214,7 @@ absl::Status Compaction::WriteOne() {
   if (writer_ == nullptr) CATAMARAN_RETURN_IF_ERROR(BeginGroup());
   if (next_ == group_end_) return EndGroup();
   CATAMARAN_ASSIGN_OR_RETURN(const bool more, NextBatch(plan_.segments));
-  return more ? Rewrite(walk_->bytes(), walk_->header()) : absl::OkStatus();
+  return more ? Rewrite(walk_->batch().bytes(), walk_->batch().header()) : absl::OkStatus();
 }
 
 absl::Status Compaction::BeginGroup() {

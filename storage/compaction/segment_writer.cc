@@ -53,7 +53,7 @@ absl::Status SegmentWriter::Begin() {
     CATAMARAN_ASSIGN_OR_RETURN(const SegmentCursor::Step step, cursor.Next());
     if (step != SegmentCursor::Step::kBatch)
       return DamagedSegment(*source_->files, cursor.place().position, "it can't be read again.");
-    pending_.Add(cursor.bytes(), cursor.header());
+    pending_.Add(cursor.batch().bytes(), cursor.batch().header());
     if (pending_.log.size() >= kWriteBytes) CATAMARAN_RETURN_IF_ERROR(Flush());
   }
   return absl::OkStatus();

@@ -78,9 +78,10 @@ absl::Status WriteSyncedInPieces(File& file, uint64_t position,
 
 StageResult PartitionLog::Stage(std::vector<StageRequest> requests, LeaderEpoch epoch,
                                 TimestampMs now) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "staged while a write is in flight");
-  CATAMARAN_CHECK(!impl.closed && holes().empty(), "staged on a closed log, or behind a hole");
+  CATAMARAN_CHECK(!impl.closed && impl.state.holes.empty(),
+                  "staged on a closed log, or behind a hole");
   StageResult result;
   result.decisions.reserve(requests.size());
   absl::Status refusal = impl.health;
@@ -89,7 +90,7 @@ StageResult PartitionLog::Stage(std::vector<StageRequest> requests, LeaderEpoch 
     result.decisions.assign(requests.size(), refusal);
     return result;
   }
-  Impl::WritePlan plan = impl.BeginWrite(now);
+  LogImpl::WritePlan plan = impl.BeginWrite(now);
   const bool log_append = impl.config.timestamp_type == TimestampType::kLogAppendTime;
   for (StageRequest& request : requests) {
     const auto parsed = ParseBatchHeader(request.bytes);
@@ -124,8 +125,9 @@ StageResult PartitionLog::Stage(std::vector<StageRequest> requests, LeaderEpoch 
   return result;
 }
 
-absl::StatusOr<std::optional<Appended>> PartitionLog::Impl::CheckProducer(
-    const BatchHeader& header, const StageRequest& request, const WriteJob::State& job) {
+absl::StatusOr<std::optional<Appended>> LogImpl::CheckProducer(const BatchHeader& header,
+                                                               const StageRequest& request,
+                                                               const WriteJob::State& job) {
   MakeRoomForProducer(header, job);
   if (!header.is_control())
     return job.producers.Check(state.producers, header, request.transaction);
@@ -140,11 +142,12 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
                                                    LeaderEpoch epoch_max, TimestampMs now,
                                                    Offset known_before, bool as_fed,
                                                    std::optional<SegmentDates> dates) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "staged while a write is in flight");
-  CATAMARAN_CHECK(!impl.closed && holes().empty(), "staged on a closed log, or behind a hole");
+  CATAMARAN_CHECK(!impl.closed && impl.state.holes.empty(),
+                  "staged on a closed log, or behind a hole");
   CATAMARAN_RETURN_IF_ERROR(impl.health);
-  Impl::WritePlan plan = impl.BeginWrite(now);
+  LogImpl::WritePlan plan = impl.BeginWrite(now);
   plan.job->check_batches = true;
   plan.job->known_before = known_before;
   plan.job->dates = dates;
@@ -181,7 +184,7 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
 
 // ---- planning the write ----
 
-PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
+LogImpl::WritePlan LogImpl::BeginWrite(TimestampMs now) {
   constexpr int64_t kNameCheckMs = 1'000;
   WritePlan plan;
   plan.job = std::make_unique<WriteJob::State>();
@@ -213,7 +216,7 @@ PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
 // The time to store as a producer's last activity. When a replica is copied again, it gets the
 // producers of a week within minutes. If all of them counted as active just now, there would be no
 // space for others.
-TimestampMs PartitionLog::Impl::HeardAt(const BatchHeader& header, const WriteJob::State& job) {
+TimestampMs LogImpl::HeardAt(const BatchHeader& header, const WriteJob::State& job) {
   if (!may_age || !job.is_now_confirmed || header.base_offset >= job.known_before)
     return Stamp(job.now, job.is_now_confirmed);
   const TimestampMs least = job.now - config.producer_expiry_ms + kCopiedProducerMinMs;
@@ -221,8 +224,7 @@ TimestampMs PartitionLog::Impl::HeardAt(const BatchHeader& header, const WriteJo
 }
 
 // A search looks at all producers. So it makes room for many, and isn't repeated at once.
-void PartitionLog::Impl::MakeRoomForProducer(const BatchHeader& header,
-                                             const WriteJob::State& job) {
+void LogImpl::MakeRoomForProducer(const BatchHeader& header, const WriteJob::State& job) {
   constexpr size_t kKept = kProducersPerPartitionMax - kProducersPerPartitionMax / 100;
   constexpr int64_t kSearchAgainAfterMs = 1'000;
   const size_t count = state.producers.size() + job.producers.added();
@@ -236,7 +238,7 @@ void PartitionLog::Impl::MakeRoomForProducer(const BatchHeader& header,
 
 // None of them can repeat a batch here, so their age doesn't matter. Half of the limit stays free
 // for the clients that come after a promotion.
-void PartitionLog::Impl::ForgetCopiedProducers() {
+void LogImpl::ForgetCopiedProducers() {
   constexpr size_t kCopiedMax = kProducersPerPartitionMax / 2;
   constexpr size_t kCopiedKept = kCopiedMax - kCopiedMax / 10;
   const size_t count = state.producers.size();
@@ -244,7 +246,7 @@ void PartitionLog::Impl::ForgetCopiedProducers() {
     ForgetIdleProducers(TimestampMs(INT64_MAX), count - kCopiedKept, &state.producers);
 }
 
-void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, WritePlan* plan) {
+void LogImpl::AddToWrite(const BatchHeader& header, Buffer bytes, WritePlan* plan) {
   WriteJob::State& job = *plan->job;
   const TimestampMs begun = job.dates.has_value() ? job.dates->first : job.now;
   const bool full = plan->bytes + bytes.size() > static_cast<uint64_t>(config.segment_bytes) ||
@@ -293,7 +295,7 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
   job.batches.push_back({header, std::move(bytes), job.extents.size() - 1, step, head});
 }
 
-std::optional<WriteJob> PartitionLog::Impl::EndWrite(WritePlan plan) {
+std::optional<WriteJob> LogImpl::EndWrite(WritePlan plan) {
   if (plan.job->batches.empty()) return std::nullopt;
   // Followers and the cache share a batch's bytes, so its seal is written from beside them.
   plan.job->extents.front().parts.reserve(2 * plan.job->batches.size());
@@ -310,7 +312,7 @@ std::optional<WriteJob> PartitionLog::Impl::EndWrite(WritePlan plan) {
 }
 
 absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   CATAMARAN_CHECK(impl.write_in_flight && job.state_ != nullptr, "finished a write that isn't");
   impl.write_in_flight = false;
   WriteJob::State& done = *job.state_;
@@ -361,8 +363,7 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   return absl::OkStatus();
 }
 
-void PartitionLog::Impl::KeepForJournal(const Segment& segment,
-                                        const WriteJob::State::Batch& batch) {
+void LogImpl::KeepForJournal(const Segment& segment, const WriteJob::State::Batch& batch) {
   if (!unsynced.is_whole) return;
   unsynced.bytes += batch.bytes.size();
   if (!config.uses_journal || unsynced.bytes > kJournaledBytesPerLogMax) {

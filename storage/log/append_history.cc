@@ -8,7 +8,7 @@
 
 namespace catamaran::storage {
 
-void PartitionLog::Impl::PlanHistory(WriteJob::State* job) {
+void LogImpl::PlanHistory(WriteJob::State* job) {
   const HistoryState& stored = state.history;
   const LeaderEpoch last = job->batches.back().header.leader_epoch;
   if (stored.is_current && last == state.epochs.last_epoch()) return;
@@ -46,7 +46,7 @@ absl::Status WriteJob::State::WriteHistory() {
                              EncodeHistory(history->whole, &history->end));
 }
 
-void PartitionLog::Impl::FinishHistory(HistoryWrite& write) {
+void LogImpl::FinishHistory(HistoryWrite& write) {
   HistoryState& stored = state.history;
   stored.is_current = true;
   stored.latest_epoch = write.whole.latest_epoch;

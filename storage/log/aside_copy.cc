@@ -30,7 +30,7 @@ absl::Status WriteCopy(FileSystem& fs, const AsideCopy& copy, const LogIdentity&
   CATAMARAN_RETURN_IF_ERROR(
       WriteFileAtomically(fs, PathIn(place, kHistoryFile), EncodeHistory(copy.history, &end)));
   CATAMARAN_RETURN_IF_ERROR(WriteLogStart(fs, place, copy.history.key, copy.start));
-  if (copy.is_rival) CATAMARAN_RETURN_IF_ERROR(MarkAsRival(fs, place.directory));
+  if (copy.is_rival) CATAMARAN_RETURN_IF_ERROR(MarkAsRival(fs, place.directory, Rivalry::kOwnLog));
   return MakeLogDirectory(fs, place.directory, place.partition);
 }
 

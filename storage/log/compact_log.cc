@@ -80,7 +80,7 @@ DirtyPart FindDirtyPart(const LogState& state, const LogConfig& config, Timestam
 
 // ---- on the shard ----
 
-int32_t PartitionLog::Impl::NextGeneration(TimestampMs now, CompactedBy compactor) {
+int32_t LogImpl::NextGeneration(TimestampMs now, CompactedBy compactor) {
   for (const Segment& segment : state.segments) {
     generation = std::max(generation, segment.files->name.generation);
   }
@@ -88,7 +88,7 @@ int32_t PartitionLog::Impl::NextGeneration(TimestampMs now, CompactedBy compacto
   return generation;
 }
 
-void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds& bounds) {
+void LogImpl::BeginCompaction(TimestampMs now, const CompactionBounds& bounds) {
   const bool waits =
       now >= compaction_failed && now - compaction_failed < kRunAgainAfterMs;  // clocks can jump
   if (!config.compact || waits) return;
@@ -149,10 +149,10 @@ void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds
   compaction = std::make_shared<Compaction>(std::move(plan), std::move(map));
 }
 
-std::optional<MaintenanceJob> PartitionLog::TakeCompaction(TimestampMs now,
+std::optional<MaintenanceJob> LogCompactor::TakeCompaction(TimestampMs now,
                                                            const CompactionBounds& bounds) {
-  Impl& impl = *impl_;
-  SetHighWatermark(bounds.high_watermark);  // kept with the data that depends on it
+  LogImpl& impl = *impl_;
+  impl.state.RaiseHighWatermark(bounds.high_watermark);  // kept with the data that depends on it
   if (impl.maintenance_in_flight || impl.closed) return std::nullopt;
   if (!impl.health.ok()) {
     impl.compaction = nullptr;
@@ -182,18 +182,18 @@ std::optional<MaintenanceJob> PartitionLog::TakeCompaction(TimestampMs now,
   return job;
 }
 
-bool PartitionLog::compacting() const { return impl_->compaction != nullptr; }
-bool PartitionLog::is_compacted() const {
+bool LogCompactor::compacting() const { return impl_->compaction != nullptr; }
+bool LogCompactor::is_compacted() const {
   const auto& segments = impl_->state.segments;
   return !impl_->state.cleaned.empty() ||
          std::any_of(segments.begin(), segments.end(),
                      [](const Segment& segment) { return segment.files->name.generation > 0; });
 }
-Offset PartitionLog::tombstones_complete_from() const {
+Offset LogCompactor::tombstones_complete_from() const {
   return impl_->state.cleaned.tombstones_complete_from();
 }
 
-Offset PartitionLog::as_fed_from() const {
+Offset LogCompactor::as_fed_from() const {
   const LogState& state = impl_->state;
   Offset from = state.end;
   for (auto segment = state.segments.rbegin(); segment != state.segments.rend(); ++segment) {
@@ -209,8 +209,8 @@ Offset PartitionLog::as_fed_from() const {
 
 // The first step of the next run removes the files written so far, or the next opening of the log
 // does.
-void PartitionLog::StopCompaction() {
-  Impl& impl = *impl_;
+void LogCompactor::StopCompaction() {
+  LogImpl& impl = *impl_;
   if (impl.maintenance_in_flight || impl.compaction == nullptr) return;
   if (auto files = impl.compaction->unfinished()) impl.unfinished.push_back(std::move(files));
   impl.compaction = nullptr;
@@ -218,7 +218,7 @@ void PartitionLog::StopCompaction() {
 
 // Changes the state as if the swap were done, creates the checkpoint of that state, and restores
 // the old state.
-void PartitionLog::Impl::FillSwap(MaintenanceJob::State* job) {
+void LogImpl::FillSwap(MaintenanceJob::State* job) {
   const SegmentSwap& swap = *job->compaction->swap();
   const CleanHistory cleaned = state.cleaned;
   std::vector<Segment> old = TakeSwap(swap, job->now);
@@ -233,7 +233,7 @@ void PartitionLog::Impl::FillSwap(MaintenanceJob::State* job) {
                         std::make_move_iterator(old.end()));
 }
 
-std::vector<Segment> PartitionLog::Impl::TakeSwap(const SegmentSwap& swap, TimestampMs now) {
+std::vector<Segment> LogImpl::TakeSwap(const SegmentSwap& swap, TimestampMs now) {
   std::vector<Segment> old;
   if (!swap.old.empty()) {
     const auto begin = std::find_if(state.segments.begin(), state.segments.end(),
@@ -265,7 +265,7 @@ std::vector<Segment> PartitionLog::Impl::TakeSwap(const SegmentSwap& swap, Times
   return old;
 }
 
-void PartitionLog::Impl::FinishCompaction(const MaintenanceJob::State& job) {
+void LogImpl::FinishCompaction(const MaintenanceJob::State& job) {
   if (compaction != job.compaction || compaction == nullptr) return;
   const bool swapped = job.kind == MaintenanceJob::State::Kind::kSwap && job.status.ok();
   if (swapped) {

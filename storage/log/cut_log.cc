@@ -16,7 +16,7 @@ absl::Status CutSegment(SegmentFiles& files, uint64_t bytes, Cause cause) {
 }
 
 MaintenanceJob PartitionLog::KeepAside(Offset from) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight && !impl.maintenance_in_flight, "copied while it's busy");
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kKeepAside);

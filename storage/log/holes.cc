@@ -1,4 +1,4 @@
-// PartitionLog: what loading has found damaged, and the filling of holes from another replica.
+// LogDamage: what loading has found damaged, and the filling of holes from another replica.
 #include <algorithm>
 #include <utility>
 
@@ -21,82 +21,58 @@ absl::Status DoesNotFitHole(const LogIdentity& identity, const LogHole& hole) {
       {{"directory", identity.directory}});
 }
 
-struct Filling {
-  std::vector<std::pair<std::string_view, BatchHeader>> batches;
-  Offset base{0};  // below the hole only if the log starts within a batch
-  Offset next{0};
-};
-
-// The batches that belong into the hole. A compacted one might lack values that this log relies on.
-Filling TakeFitting(const std::vector<Buffer>& runs, const LogHole& hole, bool starts_log,
-                    const EpochHistory& named = {}) {
-  Filling filling{{}, hole.from, hole.from};
-  for (const Buffer& run : runs) {
-    for (std::string_view rest = run.view(); !rest.empty();) {
-      const auto header = ParseBatchHeader(rest);
-      if (!header.ok() || header->size_bytes() > rest.size()) return filling;
-      const std::string_view batch = rest.substr(0, header->size_bytes());
-      const bool is_first =
-          starts_log && filling.batches.empty() && header->base_offset < hole.from;
-      if ((header->base_offset != filling.next && !is_first) ||
-          header->next_offset() <= filling.next || header->next_offset() > hole.to ||
-          IsThinned(*header) || header->leader_epoch > hole.next.epoch || !BatchCrcMatches(batch)) {
-        return filling;
-      }
-      const LeaderEpoch epoch = named.At(header->last_offset());
-      if (epoch != kNoLeaderEpoch && epoch != header->leader_epoch) return filling;
-      if (is_first) filling.base = header->base_offset;
-      filling.batches.emplace_back(batch, *header);
-      filling.next = header->next_offset();
-      rest.remove_prefix(batch.size());
+// The first batches that belong into the hole. A compacted one might lack values that this log
+// relies on. Only the first batch of a log can begin before the hole.
+std::vector<BoundBatches::Batch> TakeFitting(const BoundBatches& batches, const LogHole& hole,
+                                             const EpochHistory& epochs, bool starts_log) {
+  std::vector<BoundBatches::Batch> fitting;
+  Offset next = hole.from;
+  for (const auto& [header, bytes] : batches) {
+    const bool is_first = starts_log && fitting.empty() && header.base_offset < hole.from;
+    const LeaderEpoch epoch = epochs.At(header.last_offset());
+    const bool is_deleted = epoch == kNoLeaderEpoch;  // so the log has forgotten its epoch
+    const bool has_epoch = hole.is_named && !is_deleted
+                               ? header.leader_epoch == epoch
+                               : header.leader_epoch <= (is_deleted ? epochs.last_epoch() : epoch);
+    if ((header.base_offset != next && !is_first) || header.next_offset() <= next ||
+        header.next_offset() > hole.to || IsThinned(header) || !has_epoch ||
+        !BatchCrcMatches(bytes)) {
+      break;
     }
+    fitting.push_back({header, bytes});
+    next = header.next_offset();
   }
-  return filling;
+  return fitting;
 }
 
-// Batches that don't fit still tell the hole's epochs, where nothing else does. Without them, a
-// log that accepts the hole would seem to differ there from one that has the batches.
-void LearnEpochs(const std::vector<Buffer>& runs, const LogHole& hole, LogState& state) {
-  std::vector<EpochStart> starts;
-  Offset reached = hole.from;
-  for (const Buffer& run : runs) {
-    for (std::string_view rest = run.view(); !rest.empty();) {
-      const auto header = ParseBatchHeader(rest);
-      if (!header.ok() || header->size_bytes() > rest.size()) return;
-      const Offset from = std::max({header->base_offset, hole.from, state.log_start});
-      if (from < std::min(hole.to, header->next_offset())) {
-        if (header->leader_epoch > hole.next.epoch) return;
-        starts.push_back({header->leader_epoch, from});
-        reached = header->next_offset();
-      }
-      rest.remove_prefix(header->size_bytes());
-    }
+// Batches that don't fit still tell the hole's earlier epochs, where nothing else does. Without
+// them, a log that accepts the hole would seem to differ there from one that has the batches.
+void LearnEpochs(const BoundBatches& batches, const LogHole& hole, LogState& state) {
+  const EpochHistory assumed = state.epochs;
+  Offset reached = std::max(hole.from, state.log_start);
+  state.epochs.TrimBack(reached);
+  for (const auto& [header, bytes] : batches) {
+    if (reached >= hole.to || header.leader_epoch > assumed.At(hole.to - 1)) break;
+    state.epochs.Assign(header.leader_epoch, reached);
+    reached = std::clamp(header.next_offset(), reached, hole.to);
   }
-  if (!starts.empty() && reached < hole.to && starts.back().epoch != hole.next.epoch) {
-    // Its end is unknown, and a replica that has too much of it would seem to agree.
-    const LeaderEpoch last = starts.back().epoch;
-    std::erase_if(starts, [last](const EpochStart& start) { return start.epoch == last; });
+  const EpochHistory rest = assumed.Within(reached, state.end);
+  for (const auto& [epoch, start] : rest.entries()) {
+    state.epochs.Assign(epoch, std::max(start, reached));
   }
-  starts.insert(starts.end(), state.epochs.entries().begin(), state.epochs.entries().end());
-  std::sort(starts.begin(), starts.end(), [](const EpochStart& a, const EpochStart& b) {
-    return a.start_offset < b.start_offset;
-  });
-  state.epochs = {};
-  for (const auto& [epoch, offset] : starts) state.epochs.Assign(epoch, offset);
 }
 
-// Remains don't show an epoch, so each batch needs its own.
-void KeepMatching(Filling& filling, const LogKey& key, SegmentFiles& files, const LogHole& hole) {
+// How many of the batches the hole's remains prove. Each needs its own, since the proof of one
+// says nothing about the next one's epoch.
+size_t CountProven(const std::vector<BoundBatches::Batch>& batches, const LogKey& key,
+                   SegmentFiles& files, const LogHole& hole) {
   FileWindow log(files.log, hole.position + hole.bytes);
   SealPlace place{files.name, hole.position};
-  size_t kept = 0;
-  for (const auto& [batch, header] : filling.batches) {
-    if (!RemainsMatch(key, place, batch, log)) break;
-    place.position += batch.size();
-    filling.next = header.next_offset();
-    ++kept;
+  size_t count = 0;
+  while (count < batches.size() && RemainsMatch(key, place, batches[count].bytes, log)) {
+    place.position += batches[count++].bytes.size();
   }
-  filling.batches.resize(kept);
+  return count;
 }
 
 bool StartsLog(const LogHole& hole, Offset log_start) {
@@ -105,18 +81,30 @@ bool StartsLog(const LogHole& hole, Offset log_start) {
 
 }  // namespace
 
-bool PartitionLog::is_cut() const { return impl_->state.is_cut; }
-void PartitionLog::ForgetCut(bool with_torn_end) {
+bool LogDamage::is_cut() const { return impl_->state.is_cut; }
+void LogDamage::ForgetCut(bool with_torn_end) {
   if (with_torn_end && is_cut()) impl_->stale_torn_end = impl_->state.batchless_torn_end;
   impl_->has_stale_cut_file |= std::exchange(impl_->state.is_cut, false);
 }
-LogMark PartitionLog::once_committed() const { return impl_->state.once_committed; }
-std::optional<DamagedRange> PartitionLog::TakeSuspect() {
+LogMark LogDamage::once_committed() const { return impl_->state.once_committed; }
+std::optional<DamagedRange> LogDamage::TakeSuspect() {
   return std::exchange(impl_->state.suspect, std::nullopt);
 }
-const std::vector<LogHole>& PartitionLog::holes() const { return impl_->state.holes; }
+const std::vector<LogHole>& LogDamage::holes() const { return impl_->state.holes; }
 
-void PartitionLog::AcceptHoles() {
+void LogDamage::MoveRecoveryPoint() { impl_->checkpoint_wanted = true; }
+void LogDamage::ReportCorruption(const absl::Status& status) {
+  if (!impl_->health.ok()) return;
+  impl_->health = status;
+  impl_->only_damaged = true;
+}
+bool LogDamage::ServeDamaged() {
+  if (!std::exchange(impl_->only_damaged, false)) return false;
+  impl_->health = absl::OkStatus();
+  return true;
+}
+
+void LogDamage::AcceptHoles() {
   LogState& state = impl_->state;
   for (const LogHole& hole : std::exchange(state.holes, {})) {
     state.Suspect(std::max(hole.from, state.log_start), hole.to);
@@ -125,24 +113,25 @@ void PartitionLog::AcceptHoles() {
   }
 }
 
-std::optional<DamagedRange> PartitionLog::UndecidedAt(Offset offset) const {
+std::optional<DamagedRange> LogDamage::UndecidedAt(Offset offset) const {
   for (const DamagedRange& range : impl_->state.undecided) {
     if (offset >= range.from && offset < range.to) return range;
   }
   return std::nullopt;
 }
 
-absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<Buffer> batches,
-                                                      bool must_be_proven) {
-  Impl& impl = *impl_;
+absl::StatusOr<MaintenanceJob> LogDamage::FillHole(size_t hole, BoundBatches batches,
+                                                   bool must_be_proven) {
+  LogImpl& impl = *impl_;
   const LogState& state = impl.state;
   CATAMARAN_CHECK(!impl.write_in_flight && !impl.maintenance_in_flight, "filled while it's busy");
   CATAMARAN_RETURN_IF_ERROR(impl.health);
   const LogHole& place = state.holes.at(hole);
   // The batches could bring back values whose tombstones compaction has removed here.
   const bool revives = place.from < state.cleaned.tombstones_complete_from();
+  const EpochHistory epochs = state.epochs.Within(std::max(place.from, state.log_start), place.to);
   if (!place.is_named && !must_be_proven &&
-      (revives || TakeFitting(batches, place, StartsLog(place, state.log_start)).batches.empty())) {
+      (revives || TakeFitting(batches, place, epochs, StartsLog(place, state.log_start)).empty())) {
     LearnEpochs(batches, place, impl.state);
   }
   if (revives) return DoesNotFitHole(impl.identity, place);
@@ -150,7 +139,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kFillHole);
   job.state_->hole_index = hole;
   job.state_->hole = place;
-  if (place.is_named) job.state_->hole_epochs = state.epochs.Within(place.from, place.to);
+  job.state_->hole_epochs = epochs;
   if (place.is_named) job.state_->epoch_before = impl.ProvenEpochBefore(place.from);
   job.state_->batches = std::move(batches);
   job.state_->must_be_proven = must_be_proven;
@@ -160,21 +149,25 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
 }
 
 absl::Status MaintenanceJob::State::RunFillHole() {
-  Filling filling = TakeFitting(batches, hole, StartsLog(hole, log_start), hole_epochs);
+  std::vector<BoundBatches::Batch> fitting =
+      TakeFitting(batches, hole, hole_epochs, StartsLog(hole, log_start));
   std::shared_ptr<SegmentFiles> files = to_sync.front();
-  if (must_be_proven) KeepMatching(filling, key, *files, hole);
-  const bool is_renamed = filling.base < hole.from;  // a segment is named after its first batch
-  StoredBatches stored{key, {is_renamed ? SegmentName{filling.base} : files->name, hole.position}};
+  if (must_be_proven) fitting.resize(CountProven(fitting, key, *files, hole));
+  if (fitting.empty()) return DoesNotFitHole(identity, hole);
+  const Offset base = fitting.front().header.base_offset;
+  const Offset next = fitting.back().header.next_offset();
+  const bool is_renamed = base < hole.from;  // a segment is named after its first batch
+  StoredBatches stored{key, {is_renamed ? SegmentName{base} : files->name, hole.position}};
   stored.notes.epoch_before = epoch_before;
-  for (const auto& [batch, header] : filling.batches) stored.Add(batch, header);
+  for (const auto& [header, bytes] : fitting) stored.Add(bytes, header);
   const uint64_t size = stored.log.size();
-  const bool is_last = filling.next == hole.to;
+  const bool is_last = next == hole.to;
   const bool fits = hole.ends_segment || (is_last ? size == hole.bytes : size < hole.bytes);
-  if (size == 0 || !fits) return DoesNotFitHole(identity, hole);
+  if (!fits) return DoesNotFitHole(identity, hole);
   if (is_renamed) {
     in_pieces = true;
     CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(*files, Cause::kNoBatch));
-    files = std::make_shared<SegmentFiles>(*fs, identity.directory, filling.base);
+    files = std::make_shared<SegmentFiles>(*fs, identity.directory, base);
     CATAMARAN_RETURN_IF_ERROR(CreateSegment(*files));
     CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
   }
@@ -183,14 +176,14 @@ absl::Status MaintenanceJob::State::RunFillHole() {
     CATAMARAN_RETURN_IF_ERROR(Destroy(files->log, hole.position + size, Cause::kNoBatch));
   }
   CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
-  hole.from = is_renamed ? hole.to : filling.next;  // the reload finds what is still missing
+  hole.from = is_renamed ? hole.to : next;  // the reload finds what is still missing
   hole.position += size;
   hole.bytes -= std::min(hole.bytes, size);
   return absl::OkStatus();
 }
 
-MaintenanceJob PartitionLog::Reload(Offset start, TimestampMs now, std::optional<Offset> end) {
-  Impl& impl = *impl_;
+MaintenanceJob LogDamage::Reload(Offset start, TimestampMs now, std::optional<Offset> end) {
+  LogImpl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight && !impl.maintenance_in_flight, "reloaded while it's busy");
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kReload);

@@ -391,9 +391,9 @@ struct MarkersAhead {
       SegmentCursor cursor(range.segment, is_first ? from : range.begin);
       while (!is_full && cursor.next_place().position < range.end.position) {
         CATAMARAN_RETURN_IF_ERROR(cursor.NextIntact().status());
-        if (const std::optional<Marker> marker = ParseMarker(cursor.bytes())) {
-          is_full =
-              !outcomes.Add(cursor.header().producer_id, cursor.place().offset, marker->commits);
+        if (const std::optional<Marker> marker = ParseMarker(cursor.batch().bytes())) {
+          is_full = !outcomes.Add(cursor.batch().header().producer_id, cursor.place().offset,
+                                  marker->commits);
         }
       }
     }
@@ -420,7 +420,7 @@ absl::Status VisitInspectedBatches(std::span<const InspectedRange> ranges, Offse
     SegmentCursor cursor(range.segment, range.begin);
     while (cursor.next_place().offset < std::min(range.end.offset, to)) {
       CATAMARAN_RETURN_IF_ERROR(cursor.NextIntact().status());
-      const BatchHeader& batch = cursor.header();
+      const BatchHeader& batch = cursor.batch().header();
       if (batch.next_offset() <= from) continue;
       const bool has_outcome =
           batch.is_transactional() && !batch.is_control() && batch.record_count > 0;
@@ -430,7 +430,7 @@ absl::Status VisitInspectedBatches(std::span<const InspectedRange> ranges, Offse
         CATAMARAN_RETURN_IF_ERROR(ahead.Read(ranges, cursor.place()));
       }
       CATAMARAN_RETURN_IF_ERROR(
-          visit(cursor, has_outcome ? outcome() : TransactionOutcome::kCommitted));
+          visit(cursor.batch(), has_outcome ? outcome() : TransactionOutcome::kCommitted));
     }
   }
   return absl::OkStatus();

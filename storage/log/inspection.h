@@ -57,7 +57,7 @@ absl::StatusOr<LogInspection> InspectLog(FileSystem& fs, const std::string& dire
 
 // Visits the batches that have offsets in [from, to). Those outside transactions count as
 // committed. A transaction is open if damage precedes its marker, since that might hide another.
-using InspectedBatchVisitor = std::function<absl::Status(const SegmentCursor&, TransactionOutcome)>;
+using InspectedBatchVisitor = std::function<absl::Status(const ProvenBatch&, TransactionOutcome)>;
 absl::Status VisitInspectedBatches(std::span<const InspectedRange> ranges, Offset from, Offset to,
                                    const InspectedBatchVisitor& visit);
 

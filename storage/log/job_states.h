@@ -161,7 +161,7 @@ struct MaintenanceJob::State {
   bool keeps_producers = false;   // afterwards, no producer state is missing
   bool leaves_checkpoint = true;  // false: everything is synced, but the next start reads the log
   Offset end{0};                  // also kTruncate
-  uint64_t covered_bytes = 0;     // of Impl::unchecked_bytes when the job was taken
+  uint64_t covered_bytes = 0;     // of LogImpl::unchecked_bytes when the job was taken
 
   // kMoveLogStart: the new start, then segments that end at or before it.
   bool move_log_start = false;
@@ -190,10 +190,10 @@ struct MaintenanceJob::State {
   bool ends_at_hole = false;
   size_t hole_index = 0;
   LogHole hole;
-  EpochHistory hole_epochs;                   // if it's named
+  EpochHistory hole_epochs;
   LeaderEpoch epoch_before = kNoLeaderEpoch;  // of the batch before it
-  std::vector<Buffer> batches;
-  bool must_be_proven = false;  // see PartitionLog::FillHole()
+  BoundBatches batches;
+  bool must_be_proven = false;  // see LogDamage::FillHole()
   // kCompact, kSwap.
   std::shared_ptr<Compaction> compaction;
   CompactionProgress progress;

@@ -1,4 +1,4 @@
-// Internal parts of PartitionLog, shared by the files that implement it.
+// What PartitionLog and its parts share, for the files that implement them.
 #pragma once
 
 #include <deque>
@@ -74,8 +74,10 @@ struct DirtyPart {
 DirtyPart FindDirtyPart(const LogState& state, const LogConfig& config, TimestampMs now,
                         Offset stable);
 
-struct PartitionLog::Impl {
-  Impl(FileSystem& file_system, LogIdentity log_identity, LogConfig log_config, LogState log_state)
+// Owned by the PartitionLog, and used only on its shard.
+struct LogImpl {
+  LogImpl(FileSystem& file_system, LogIdentity log_identity, LogConfig log_config,
+          LogState log_state)
       : fs(file_system),
         identity(std::move(log_identity)),
         config(log_config),

@@ -16,9 +16,12 @@
 #include "base/log_mark.h"
 #include "storage/journal/journal_entry.h"
 #include "storage/log/log_values.h"
+#include "storage/segment/binding.h"
 #include "storage/segment/deleted_segment.h"
 
 namespace catamaran::storage {
+
+struct LogImpl;  // log_impl.h
 
 class PartitionLog;
 
@@ -58,6 +61,7 @@ class WriteJob {
 
  private:
   friend class PartitionLog;
+  friend struct LogImpl;
   struct State;
   std::unique_ptr<State> state_;
 };
@@ -93,6 +97,7 @@ class ReadJob {
 
  private:
   friend class PartitionLog;
+  friend struct LogImpl;
   struct State;
   std::unique_ptr<State> state_;
 };
@@ -111,7 +116,7 @@ struct ScrubResult {
   Offset wanted() const { return hidden.has_value() ? hidden->from : next; }
   // Takes another replica's batches from wanted() on. The last one ends `hidden`. False: they don't
   // fit, and nothing has changed.
-  bool Measure(const std::vector<Buffer>& runs);
+  bool Measure(const BoundBatches& batches);
 
   Offset next{0};        // all requested batches before it are intact
   bool damaged = false;  // no intact batch begins at `next`
@@ -120,23 +125,24 @@ struct ScrubResult {
   // Where the damage begins: the position in the log file, and the segment.
   uint64_t position = 0;
   std::shared_ptr<const void> segment;
-  Offset following{0};           // where a batch after the damaged one begins, or the segment ends
+  Offset following{0};           // where the next intact batch begins, or the segment ends
   std::optional<Hidden> hidden;  // then `position` is that of the earlier damage
   bool follows_damage = false;   // it was hidden
 };
 
 // Batches that recovery couldn't read, although valid ones follow. No checkpoint has their
-// producers, markers and epochs.
+// producers, markers and epochs. Unless it's named, the log takes all its batches to be of the
+// epoch that the next seal names for the last one. That can be too late for the first ones, but a
+// batch with that epoch and offset can only be the right one.
 struct LogHole {
   Offset from{0};
   Offset to{0};
-  LogMark next;  // within the first valid batch after it
   // Its bytes in the segment.
   uint64_t position = 0;
   uint64_t bytes = 0;
   bool ends_segment = false;  // then its batches might need more bytes
   bool might_be_end = false;  // a power failure can leave this, or an earlier one, in unsynced data
-  bool is_named = false;      // the log's history names the epochs of all its batches
+  bool is_named = false;      // the history or its neighbors prove the epochs of all its batches
 };
 inline constexpr size_t kLogHolesMax = 1'000;
 
@@ -174,7 +180,11 @@ class MaintenanceJob {
   CompactionProgress compaction() const;
 
  private:
+  friend class LogCompactor;
+  friend class LogDamage;
+  friend class LogProducers;
   friend class PartitionLog;
+  friend struct LogImpl;
   struct State;
   std::unique_ptr<State> state_;
 };

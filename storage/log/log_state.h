@@ -43,6 +43,11 @@ struct LogState {
     std::erase_if(unseen, is_deleted);
   }
 
+  void RaiseHighWatermark(Offset to) {
+    high_watermark = std::max(high_watermark, std::min(to, end));
+    transactions.SetHighWatermark(high_watermark);
+  }
+
   void Suspect(Offset from, Offset to) {
     const DamagedRange before = suspect.value_or(DamagedRange{from, to});
     suspect = {std::min(before.from, from), std::max(before.to, to)};
@@ -65,7 +70,7 @@ struct LogState {
   HistoryState history;
   bool directory_ready = false;  // the directory and its topic-id file exist, names synced
   bool clean_on_disk = false;    // "checkpoint.clean" exists; remove it before a write
-  bool lacks_producers = false;  // see PartitionLog::lacks_producers()
+  bool lacks_producers = false;  // see LogProducers::lacks_producers()
   Offset log_start{0};
   Offset recovery_end{0};  // recovery point: an invalid batch below it is damage, never a torn tail
   Offset synced_end{0};

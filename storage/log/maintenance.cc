@@ -41,8 +41,7 @@ void KeepDates(const LogState& before, LogState* after) {
 
 // ---- taking jobs ----
 
-std::unique_ptr<MaintenanceJob::State> PartitionLog::Impl::NewMaintenance(
-    MaintenanceJob::State::Kind kind) {
+std::unique_ptr<MaintenanceJob::State> LogImpl::NewMaintenance(MaintenanceJob::State::Kind kind) {
   auto job = std::make_unique<MaintenanceJob::State>();
   job->kind = kind;
   job->fs = &fs;
@@ -62,14 +61,14 @@ std::unique_ptr<MaintenanceJob::State> PartitionLog::Impl::NewMaintenance(
 }
 
 // Whether a start after a crash would read too much of this log.
-bool PartitionLog::Impl::IsRecoveryTooLong(TimestampMs now) const {
+bool LogImpl::IsRecoveryTooLong(TimestampMs now) const {
   const bool is_idle = std::abs(now - last_append) >= kIdleCheckpointAfterMs;
   return unchecked_bytes >= (is_idle ? kIdleCheckpointBytesMin : kRecoveryBytesMax) ||
          budget.NeedsCheckpoint();
 }
 
 // Sets everything that is needed to make `state.end` a recovery point.
-void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool finishes_last) {
+void LogImpl::FillCheckpoint(MaintenanceJob::State* job, bool finishes_last) {
   job->end = state.end;
   job->covered_bytes = unchecked_bytes;
   const bool uncaches =
@@ -94,7 +93,7 @@ void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool finishe
   checkpoint_wanted = false;
 }
 
-void PartitionLog::Impl::MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job) {
+void LogImpl::MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job) {
   for (size_t i = 0; i < segments; ++i) job->to_remove.push_back(state.segments[i].files);
   job->removes_last_row = segments > 0 && state.segments[segments - 1].end >= state.recovery_end;
   // A torn end can be younger than all of its own segment, but not than the next one.
@@ -118,7 +117,7 @@ void PartitionLog::Impl::MoveLogStart(Offset start, size_t segments, Maintenance
 
 std::optional<Offset> PartitionLog::RetentionStart(TimestampMs now, Offset high_watermark,
                                                    const LogConfig* instead) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   LogState& state = impl.state;
   impl.DateStamps(now);
   const Offset stable = LastStable(high_watermark).offset;
@@ -132,7 +131,7 @@ std::optional<Offset> PartitionLog::RetentionStart(TimestampMs now, Offset high_
   return start;
 }
 
-void PartitionLog::Impl::DateStamps(TimestampMs now) {
+void LogImpl::DateStamps(TimestampMs now) {
   if (!may_age || !std::exchange(undated, false)) return;
   checkpoint_wanted |= DateByConfirmedClock(now, &state) && !state.segments.empty();
 }
@@ -165,7 +164,7 @@ void PartitionLog::OnClockStep(TimestampMs now, int64_t step_ms) {
 
 std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Offset high_watermark,
                                                             bool apply_retention) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   LogState& state = impl.state;
   SetHighWatermark(high_watermark);
   impl.budget.Set(static_cast<int64_t>(impl.unchecked_bytes));
@@ -245,7 +244,7 @@ absl::Status PartitionLog::CheckDeletable(Offset offset, Offset high_watermark) 
 
 absl::StatusOr<MaintenanceJob> PartitionLog::DeleteRecordsBefore(Offset offset,
                                                                  Offset high_watermark) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   CATAMARAN_RETURN_IF_ERROR(impl.health);
   CATAMARAN_RETURN_IF_ERROR(CheckDeletable(offset, high_watermark));
   if (impl.maintenance_in_flight) {
@@ -269,7 +268,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::DeleteRecordsBefore(Offset offset,
 
 absl::StatusOr<MaintenanceJob> PartitionLog::TruncateTo(Offset end, TimestampMs now, Cause cause,
                                                         bool is_loss) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "truncated while a write is in flight");
   CATAMARAN_RETURN_IF_ERROR(impl.health);
   if (end < impl.state.log_start) {
@@ -301,7 +300,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::TruncateTo(Offset end, TimestampMs 
 }
 
 absl::StatusOr<MaintenanceJob> PartitionLog::ResetTo(Offset start, TimestampMs now, Cause cause) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight && !impl.maintenance_in_flight, "reset while it's busy");
   CATAMARAN_RETURN_IF_ERROR(impl.health);
   MaintenanceJob job;
@@ -317,7 +316,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::ResetTo(Offset start, TimestampMs n
 }
 
 MaintenanceJob PartitionLog::Close(bool may_learn_producers) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "closed while a write is in flight");
   impl.closed = true;
   MaintenanceJob job;
@@ -335,7 +334,7 @@ MaintenanceJob PartitionLog::Close(bool may_learn_producers) {
 }
 
 MaintenanceJob PartitionLog::Delete() {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   impl.closed = true;
   impl.tail.Clear();
   MaintenanceJob job;
@@ -349,7 +348,7 @@ MaintenanceJob PartitionLog::Delete() {
 // ---- finishing jobs ----
 
 absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   LogState& state = impl.state;
   MaintenanceJob::State& done = *job.state_;
   impl.maintenance_in_flight = false;

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/functional/function_ref.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "storage/log/generation.h"
 #include "storage/log/log_impl.h"
@@ -20,25 +20,12 @@ absl::Status DoesNotFit(const SegmentFiles& files, Offset offset) {
                    {{"directory", files.directory}});
 }
 
-// Stops at the first one that isn't whole.
-void ForEachHeader(const std::vector<Buffer>& runs,
-                   absl::FunctionRef<void(const BatchHeader&)> visit) {
-  for (const Buffer& run : runs) {
-    for (std::string_view rest = run.view(); !rest.empty();) {
-      const auto header = ParseBatchHeader(rest);
-      if (!header.ok() || header->size_bytes() > rest.size()) return;
-      visit(*header);
-      rest.remove_prefix(header->size_bytes());
-    }
-  }
-}
-
 // The latest time of the batches that begin before `end`.
-TimestampMs LatestBefore(Offset end, const std::vector<Buffer>& runs) {
+TimestampMs LatestBefore(Offset end, const BoundBatches& batches) {
   TimestampMs latest = kNoTimestamp;
-  ForEachHeader(runs, [&](const BatchHeader& header) {
+  for (const auto& [header, bytes] : batches) {
     if (header.base_offset < end) latest = std::max(latest, header.max_timestamp);
-  });
+  }
   return latest;
 }
 
@@ -58,23 +45,23 @@ UnseenPart FindUnseenPart(const LogState& state, Offset first) {
 }
 
 // Of the last batch that begins before `end`, and has records of a transaction. 0: there is none.
-Offset EndOfTransactions(Offset end, const std::vector<Buffer>& runs) {
+Offset EndOfTransactions(Offset end, const BoundBatches& batches) {
   Offset found(0);
-  ForEachHeader(runs, [&](const BatchHeader& header) {
+  for (const auto& [header, bytes] : batches) {
     if (header.base_offset < end && header.is_transactional() && !header.is_control())
       found = header.next_offset();
-  });
+  }
   return found;
 }
 
 // The batches of a hole have never counted for the times of their segment. Returns whether the
 // index has lacked them.
-bool AddTimes(const std::vector<Buffer>& runs, Offset end, SparseIndex* index) {
-  const TimestampMs all = LatestBefore(end, runs);
+bool AddTimes(const BoundBatches& batches, Offset end, SparseIndex* index) {
+  const TimestampMs all = LatestBefore(end, batches);
   const SparseIndex before = std::exchange(*index, {});
   TimestampMs latest = kNoTimestamp;
   for (IndexEntry entry : before.entries()) {
-    if (latest < all) latest = LatestBefore(entry.offset, runs);
+    if (latest < all) latest = LatestBefore(entry.offset, batches);
     entry.max_timestamp_before = std::max(entry.max_timestamp_before, latest);
     index->MaybeAdd(entry, 1);
   }
@@ -96,29 +83,21 @@ absl::StatusOr<std::string> ScrubWork::TakeFitting(const IndexEntry& intact) con
   FileWindow log(files.log, segment.bytes);
   IndexEntry at{result.next, result.position};
   StoredBatches stored{segment.key, {files.name, at.position}, {epoch_before}};
-  bool goes_on = true;
-  for (const Buffer& run : batches) {
-    for (std::string_view rest = run.view(); !rest.empty() && goes_on;) {
-      const auto header = ParseBatchHeader(rest);
-      if (!header.ok() || header->size_bytes() > rest.size()) return DoesNotFit(files, at.offset);
-      const std::string_view batch = rest.substr(0, header->size_bytes());
-      rest.remove_prefix(batch.size());
-      const IndexEntry next{header->next_offset(), at.position + batch.size()};
-      const bool is_proven = RemainsMatch(segment.key, {files.name, at.position}, batch, log);
-      goes_on = is_proven || !must_be_proven || (has_originals && !IsThinned(*header));
-      if (!goes_on) break;
-      // A conversion can have sealed the `intact` batch in a wrong position.
-      const IndexEntry end = is_proven ? IndexEntry{segment.end, segment.bytes} : intact;
-      if (header->base_offset != at.offset || next.offset > end.offset ||
-          next.position > end.position ||
-          (next.offset == end.offset) != (next.position == end.position) ||
-          !BatchCrcMatches(batch) || !segment.HasEpochOf(*header)) {
-        return DoesNotFit(files, at.offset);
-      }
-      stored.Add(batch, *header);
-      at = next;
-      goes_on = at.position < intact.position && at.offset < to;
+  for (const auto& [header, batch] : batches) {
+    const IndexEntry next{header.next_offset(), at.position + batch.size()};
+    const bool is_proven = RemainsMatch(segment.key, {files.name, at.position}, batch, log);
+    if (must_be_proven && !is_proven && (!has_originals || IsThinned(header))) break;
+    // A conversion can have sealed the `intact` batch in a wrong position.
+    const IndexEntry end = is_proven ? IndexEntry{segment.end, segment.bytes} : intact;
+    if (header.base_offset != at.offset || next.offset > end.offset ||
+        next.position > end.position ||
+        (next.offset == end.offset) != (next.position == end.position) || !BatchCrcMatches(batch) ||
+        !segment.HasEpochOf(header)) {
+      return DoesNotFit(files, at.offset);
     }
+    stored.Add(batch, header);
+    at = next;
+    if (at.position >= intact.position || at.offset >= to) break;
   }
   if (stored.log.empty()) return DoesNotFit(files, at.offset);
   return std::move(stored.log);
@@ -133,12 +112,13 @@ absl::Status ScrubWork::Mend() {
   if (step == Step::kBatch && !result.follows_damage)
     return absl::OkStatus();  // a read error has passed
   uint64_t reach = kScanWindowBytes;
-  for (const Buffer& run : batches) reach += run.size();
+  for (const auto& batch : batches) reach += batch.bytes.size();
   CATAMARAN_ASSIGN_OR_RETURN(step, cursor.Next(reach));
   const IndexEntry intact =
       step == Step::kBatch ? cursor.place() : IndexEntry{segment.end, segment.bytes};
   CATAMARAN_ASSIGN_OR_RETURN(const std::string bytes, TakeFitting(intact));
 
+  CATAMARAN_CHECK(place.position + bytes.size() <= segment.bytes, "a repair leaves its segment");
   CATAMARAN_RETURN_IF_ERROR(CreateIfMissing(files.log));
   CATAMARAN_RETURN_IF_ERROR(OverwriteDamage(files.log, place.position, bytes));
   CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
@@ -159,22 +139,18 @@ absl::Status ScrubWork::Mend() {
                         : DamagedSegment(files, place.position, "its repair can't be read back.");
 }
 
-bool ScrubResult::Measure(const std::vector<Buffer>& runs) {
+bool ScrubResult::Measure(const BoundBatches& batches) {
   Hidden left = *hidden;
   Offset first = next;
-  for (const Buffer& run : runs) {
-    for (std::string_view rest = run.view(); !rest.empty() && left.from < left.to;) {
-      const auto header = ParseBatchHeader(rest);
-      if (!header.ok() || header->size_bytes() > rest.size() ||
-          header->next_offset() <= left.from ||
-          (left.from == next ? header->base_offset > next : header->base_offset != left.from)) {
-        return false;
-      }
-      first = std::min(first, header->base_offset);
-      left.from = header->next_offset();
-      left.bytes -= static_cast<int64_t>(header->size_bytes());
-      rest.remove_prefix(header->size_bytes());
+  for (const auto& [header, batch] : batches) {
+    if (left.from >= left.to) break;
+    if (header.next_offset() <= left.from ||
+        (left.from == next ? header.base_offset > next : header.base_offset != left.from)) {
+      return false;
     }
+    first = std::min(first, header.base_offset);
+    left.from = header.next_offset();
+    left.bytes -= static_cast<int64_t>(batch.size());
   }
   if (left.from > left.to || left.bytes < 0) return false;
   next = first;
@@ -189,7 +165,7 @@ bool ScrubResult::Measure(const std::vector<Buffer>& runs) {
 // The files can be an older copy, in which that batch is one that a later leader has replaced. A
 // start must not take the repaired batch for its successor. But a wrong epoch would make every
 // start refute the right batch, so a guess doesn't count.
-LeaderEpoch PartitionLog::Impl::ProvenEpochBefore(Offset offset) const {
+LeaderEpoch LogImpl::ProvenEpochBefore(Offset offset) const {
   const auto has_it = [offset](const auto& hole) {
     return hole.from < offset && offset <= hole.to;
   };
@@ -199,10 +175,9 @@ LeaderEpoch PartitionLog::Impl::ProvenEpochBefore(Offset offset) const {
   return is_proven ? state.epochs.At(offset - 1) : kNoLeaderEpoch;
 }
 
-std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
-                                                       std::vector<Buffer> batches,
-                                                       bool must_be_proven) {
-  Impl& impl = *impl_;
+std::optional<MaintenanceJob> LogDamage::RepairFrom(const ScrubResult& place, BoundBatches batches,
+                                                    bool must_be_proven) {
+  LogImpl& impl = *impl_;
   const LogState& state = impl.state;
   if (impl.maintenance_in_flight || impl.closed || !impl.health.ok()) return std::nullopt;
   const Offset first = std::max(place.next, state.log_start);
@@ -221,7 +196,8 @@ std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
   work->batches = std::move(batches);
   work->must_be_proven = must_be_proven;
   work->epoch_before = impl.ProvenEpochBefore(place.next);
-  work->has_originals = IsAppended(segment.files->name) && place.next >= tombstones_complete_from();
+  work->has_originals =
+      IsAppended(segment.files->name) && place.next >= state.cleaned.tombstones_complete_from();
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);
   const UnseenPart part = FindUnseenPart(state, first);

@@ -28,14 +28,14 @@ absl::Status StorageError(const absl::Status& status, std::string_view doing) {
           " The partition accepts no writes on this broker until its log is opened again."));
 }
 
-size_t PartitionLog::Impl::SegmentOf(Offset offset) const {
+size_t LogImpl::SegmentOf(Offset offset) const {
   const auto& segments = state.segments;
   auto it = std::upper_bound(segments.begin(), segments.end(), offset,
                              [](Offset o, const Segment& s) { return o < s.end; });
   return static_cast<size_t>(it - segments.begin());
 }
 
-PartitionLog::PartitionLog(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+PartitionLog::PartitionLog(std::unique_ptr<LogImpl> impl) : impl_(std::move(impl)) {}
 PartitionLog::~PartitionLog() = default;
 
 absl::StatusOr<std::unique_ptr<PartitionLog>> PartitionLog::Open(FileSystem& fs,
@@ -46,7 +46,7 @@ absl::StatusOr<std::unique_ptr<PartitionLog>> PartitionLog::Open(FileSystem& fs,
   CATAMARAN_ASSIGN_OR_RETURN(
       LogState state, LoadLog(fs, identity, config, now,
                               {.synced_before = synced_before, .between_syncs = between_syncs}));
-  auto impl = std::make_unique<Impl>(fs, std::move(identity), config, std::move(state));
+  auto impl = std::make_unique<LogImpl>(fs, std::move(identity), config, std::move(state));
   impl->producers_checked = now;
   impl->unchecked_bytes = static_cast<uint64_t>(impl->state.recovered_bytes);
   // The scanned data was written before this start, whose clock might be wrong. If this clock is
@@ -70,17 +70,12 @@ Offset PartitionLog::log_start() const { return impl_->state.log_start; }
 Offset PartitionLog::synced_end() const { return impl_->state.synced_end; }
 Offset PartitionLog::end() const { return impl_->state.end; }
 Offset PartitionLog::known_high_watermark() const { return impl_->state.high_watermark; }
-void PartitionLog::SetHighWatermark(Offset high_watermark) {
-  LogState& state = impl_->state;
-  state.high_watermark = std::max(state.high_watermark, std::min(high_watermark, state.end));
-  state.transactions.SetHighWatermark(state.high_watermark);
-}
+void PartitionLog::SetHighWatermark(Offset to) { impl_->state.RaiseHighWatermark(to); }
 LeaderEpoch PartitionLog::last_epoch() const { return impl_->state.epochs.last_epoch(); }
 const absl::Status& PartitionLog::health() const { return impl_->health; }
 bool PartitionLog::write_in_flight() const { return impl_->write_in_flight; }
 bool PartitionLog::maintenance_in_flight() const { return impl_->maintenance_in_flight; }
 Offset PartitionLog::recovery_point() const { return impl_->state.recovery_end; }
-void PartitionLog::MoveRecoveryPoint() { impl_->checkpoint_wanted = true; }
 const std::vector<EpochStart>& PartitionLog::epochs() const {
   return impl_->state.epochs.entries();
 }
@@ -117,68 +112,12 @@ bool PartitionLog::Has(const LogMark& mark) const {
   return mark.end <= end() && (mark.end <= log_start() || EpochAt(mark.end - 1) == mark.epoch);
 }
 
-bool PartitionLog::KnowsProducer(ProducerId id) const {
-  return impl_->state.producers.contains(id);
-}
-
-std::string PartitionLog::EncodeProducerState() const {
-  ProducerMap timeless = impl_->state.producers;
-  for (auto& [id, entry] : timeless) entry.last_seen = TimestampMs(0);
-  std::string out;
-  EncodeProducers(timeless, &out);
-  return out;
-}
-
-void PartitionLog::ReportCorruption(const absl::Status& status) {
-  if (!impl_->health.ok()) return;
-  impl_->health = status;
-  impl_->only_damaged = true;
-}
-bool PartitionLog::ServeDamaged() {
-  if (!std::exchange(impl_->only_damaged, false)) return false;
-  impl_->health = absl::OkStatus();
-  return true;
-}
-
-// ---- transactions ----
-
 StableEnd PartitionLog::LastStable(Offset high_watermark) const {
   const StableEnd stable = impl_->state.transactions.LastStable(high_watermark);
   if (stable.offset >= impl_->state.log_start) return stable;
   // A follower can delete the beginning of a transaction before it has the marker.
   const Offset start = std::min(impl_->state.log_start, high_watermark);
   return {start, start < high_watermark ? stable.producer : kNoProducerId};
-}
-
-bool PartitionLog::has_open_transactions() const {
-  return !impl_->state.transactions.open().empty();
-}
-
-bool PartitionLog::HasOpenTransaction(ProducerId id) const {
-  const auto it = impl_->state.producers.find(id);
-  return it != impl_->state.producers.end() && it->second.is_open();
-}
-
-std::vector<OpenTransaction> PartitionLog::OpenTransactions() const {
-  std::vector<OpenTransaction> open;
-  for (const auto& [first_offset, id] : impl_->state.transactions.open()) {
-    open.push_back({{id, impl_->state.producers.at(id).epoch}, first_offset});
-  }
-  return open;
-}
-
-std::vector<ProducerDescription> PartitionLog::DescribeProducers() const {
-  std::vector<ProducerDescription> described;
-  for (const auto& [id, entry] : impl_->state.producers) {
-    ProducerDescription& producer = described.emplace_back();
-    producer.producer = {id, entry.epoch};
-    if (entry.batch_count > 0) producer.last_sequence = entry.last_batch()->last_sequence;
-    producer.last_seen = entry.last_seen == kUndated ? kNoTimestamp : entry.last_seen;
-    if (entry.is_open()) producer.open_from = entry.open_from;
-  }
-  std::sort(described.begin(), described.end(),
-            [](const auto& a, const auto& b) { return a.producer < b.producer; });
-  return described;
 }
 
 // ---- durability ----
@@ -237,7 +176,8 @@ void PartitionLog::CheckInvariants() const {
                     "aborted transactions are in no file and not in memory");
   }
   for (const auto& [first_offset, id] : state.transactions.open()) {
-    CATAMARAN_CHECK(HasOpenTransaction(id) && state.producers.at(id).open_from == first_offset &&
+    CATAMARAN_CHECK(producers_.HasOpenTransaction(id) &&
+                        state.producers.at(id).open_from == first_offset &&
                         first_offset < state.end,
                     "an open transaction isn't its producer's");
   }

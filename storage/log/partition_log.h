@@ -11,6 +11,9 @@
 //   TakeMaintenance -> MaintenanceJob  kBackground:  job.Run()        FinishMaintenance(job)
 // clang-format on
 //
+// PartitionLog itself appends, reads, truncates and deletes. Its other jobs have a class each:
+// damage(), producers() and compactor().
+//
 // Invariants (CheckInvariants):
 //   - log_start <= synced_end <= end.
 //   - Segments are contiguous and sorted by base offset. Every batch below end() is in exactly one
@@ -36,9 +39,12 @@
 #include "base/clock.h"
 #include "base/file_system.h"
 #include "base/ids.h"
+#include "storage/log/log_compactor.h"
 #include "storage/log/log_config.h"
+#include "storage/log/log_damage.h"
 #include "storage/log/log_jobs.h"
 #include "storage/log/log_part.h"
+#include "storage/log/log_producers.h"
 #include "storage/log/log_values.h"
 #include "storage/segment/destruction.h"
 
@@ -53,7 +59,6 @@ inline constexpr int64_t kProducerIdleMinMs = 600'000;
 // transaction are known already, so their markers are never rejected.
 inline constexpr size_t kProducersWithMarkersMax = kProducersPerPartitionMax * 3 / 2;
 inline constexpr size_t kStageBytesMax = 64u << 20;  // of a WriteJob with several batches
-inline constexpr size_t kProducersPerPage = 4'000;   // at most 876 KB
 
 // Everything below `offset` is committed, and belongs to no transaction without a committed marker.
 struct StableEnd {
@@ -79,21 +84,6 @@ struct StageResult {
   std::vector<absl::StatusOr<Appended>> decisions;
   // Absent if there is nothing to write: all batches were rejected or are duplicates.
   std::optional<WriteJob> job;
-};
-
-// The limits of compaction, as the replica knows them.
-struct CompactionBounds {
-  Offset high_watermark{0};
-  Offset last_stable{0};
-  // Tombstones from here on are kept, because another replica is copying this log and doesn't have
-  // them yet.
-  Offset copied{0};
-};
-
-// A part of the idempotent producers' state, in the format of a checkpoint.
-struct ProducerPage {
-  std::string producers;
-  ProducerId next = kNoProducerId;  // more producers follow after this one; kNoProducerId: none
 };
 
 struct LogStats {
@@ -132,6 +122,13 @@ class PartitionLog {
   const LogConfig& config() const;
   void SetConfig(const LogConfig& config);
 
+  LogDamage& damage() { return damage_; }
+  const LogDamage& damage() const { return damage_; }
+  LogProducers& producers() { return producers_; }
+  const LogProducers& producers() const { return producers_; }
+  LogCompactor& compactor() { return compactor_; }
+  const LogCompactor& compactor() const { return compactor_; }
+
   // ---- bounds ----
   Offset log_start() const;   // first offset that can be read
   Offset synced_end() const;  // everything below it is durable
@@ -139,7 +136,7 @@ class PartitionLog {
   // The high watermark of the last checkpoint, or the one passed to TakeMaintenance or
   // SetHighWatermark since: a lower bound of the real one. Close() stores it.
   Offset known_high_watermark() const;
-  void SetHighWatermark(Offset high_watermark);
+  void SetHighWatermark(Offset to);
   LeaderEpoch last_epoch() const;
   LogStats stats() const;
   // Of the segment with that record. nullopt: there is none, or no confirmed clock has dated it.
@@ -148,15 +145,9 @@ class PartitionLog {
   // OK, or the latched I/O error (kStorageFailed) or damage (kCorruptLog). The log then rejects
   // appends until it is opened again.
   const absl::Status& health() const;
-
-  // ---- transactions ----
   // The last stable offset, in [log_start(), `high_watermark`]. The high watermark must not be
   // below known_high_watermark(). Transactions whose marker is below that one cost no memory.
   StableEnd LastStable(Offset high_watermark) const;
-  bool has_open_transactions() const;
-  bool HasOpenTransaction(ProducerId id) const;
-  std::vector<OpenTransaction> OpenTransactions() const;       // by first offset
-  std::vector<ProducerDescription> DescribeProducers() const;  // by id
 
   // ---- append ----
   bool write_in_flight() const;
@@ -197,9 +188,6 @@ class PartitionLog {
   // batch.
   absl::AnyInvocable<absl::StatusOr<std::optional<OffsetAndTimestamp>>()> PlanTimestampLookup(
       TimestampMs timestamp, Offset limit, Offset from = Offset(0));
-  // After a read from `from` has failed: finds where reads succeed again. nullopt: there already.
-  // The returned job is blocking.
-  absl::AnyInvocable<std::optional<DamagedRange>()> PlanDamageSurvey(Offset from) const;
   // The largest epoch <= `epoch`, and its end offset (Kafka's OffsetForLeaderEpoch).
   EpochStart EndOfEpoch(LeaderEpoch epoch) const;
   const std::vector<EpochStart>& epochs() const;
@@ -221,10 +209,6 @@ class PartitionLog {
   void OnClockStep(TimestampMs now, int64_t step_ms);
   // After a crash, Open reads the log from this offset.
   Offset recovery_point() const;
-  // Makes the next maintenance job move the recovery point to the end. Needed for a damaged batch
-  // that can't be repaired: after a crash, Open would reject the log there, or take the batch for a
-  // torn tail and truncate everything after it.
-  void MoveRecoveryPoint();
   // The next job that is due, if any (none while one is in flight): apply retention, roll by age,
   // finish full segments (sync, write indexes and producer snapshot), move the recovery point,
   // delete files of removed segments. Retention stops at the last stable offset. Without
@@ -238,22 +222,6 @@ class PartitionLog {
   std::optional<Offset> RetentionStart(TimestampMs now, Offset high_watermark,
                                        const LogConfig* instead = nullptr);
   absl::Status FinishMaintenance(MaintenanceJob job);
-  // The next step of compaction, if one is due (cleanup.policy=compact) and no maintenance is in
-  // flight. Pass it to FinishMaintenance, too. A full disk ends the run, and a new one starts
-  // later.
-  std::optional<MaintenanceJob> TakeCompaction(TimestampMs now, const CompactionBounds& bounds);
-  bool compacting() const;  // a run is in progress: more steps follow
-  // Ends the run, to free its memory if its next step might not come soon.
-  void StopCompaction();
-  // Whether compaction has removed records below the high watermark that later ones below it
-  // replaced. Without those later ones, the log would be incomplete.
-  bool is_compacted() const;
-  // No tombstone is missing from this offset on. A reader that is below it might have values that
-  // were deleted since.
-  Offset tombstones_complete_from() const;
-  // From this offset on, no replica has compacted this log's batches. If they lack tombstones, a
-  // mirror has brought them like that. The cost grows with the number of segments from there on.
-  Offset as_fed_from() const;
   // Raises log_start (delete-records). This is durable when the returned job has run. A leader must
   // stop at its last stable offset. A follower that lags can pass its own.
   // kOffsetOutOfRange above `high_watermark`; kOverloaded while another maintenance job is in
@@ -283,83 +251,15 @@ class PartitionLog {
   // called afterwards.
   MaintenanceJob Delete();
 
-  // ---- scrub ----
-  // The readable offsets of the first finished segment that ends above `from` and not above
-  // `limit`.
-  std::optional<std::pair<Offset, Offset>> NextFinished(Offset from, Offset limit) const;
-  // Verifies batches, beginning with the one that contains `from`, within its segment and below
-  // `to`, until `bytes_max` are read. nullopt: there is nothing to verify (anymore), or the log is
-  // busy. Unless it `skips`, damage on the way to `from` is the result.
-  std::optional<MaintenanceJob> TakeScrub(Offset from, Offset to, size_t bytes_max, uint32_t digest,
-                                          bool skips = false);
-  // Repairs the damage at `place` with another replica's batches, the first of which begins there.
-  // The logs must be identical byte for byte, so compacted ones need `must_be_proven`: it takes
-  // only batches that match their seal or stored bytes, or that neither log has
-  // changed. nullopt as above. The job fails with kCorruptLog if the first doesn't fit.
-  std::optional<MaintenanceJob> RepairFrom(const ScrubResult& place, std::vector<Buffer> batches,
-                                           bool must_be_proven = false);
-
-  // Reports a damaged batch that can't be repaired: latches kCorruptLog.
-  void ReportCorruption(const absl::Status& status);
-  // Clears that error, as a restart would, for example if no other replica has a complete log. An
-  // I/O error stays latched. False: there was nothing to clear.
-  bool ServeDamaged();
-
-  // ---- damage that loading has found ----
-  // Whether the log shows a sign that it has lost its end, now or at an earlier start. A power
-  // failure leaves the same signs, so only other replicas can tell whether that matters.
-  bool is_cut() const;
-  // The log is known to have all committed records. Maintenance removes the sign from the disk.
-  // `with_torn_end`: no acknowledged record can be missing either. So it also removes the torn end
-  // that was cut since the log was opened, unless that has intact batches.
-  void ForgetCut(bool with_torn_end = false);
-  // What was committed according to a checkpoint whose records are gone.
-  LogMark once_committed() const;
-  // Offsets among which some are damaged. A scrub finds and repairs them.
-  std::optional<DamagedRange> TakeSuspect();
-  // While there are any, the log takes no appends and does no maintenance.
-  const std::vector<LogHole>& holes() const;
-  // Writes another replica's batches to the beginning of a hole, which shrinks. Once it's empty,
-  // the log must be reloaded. kCorruptLog, here or from the job: they don't fit. Nothing can be in
-  // flight. `must_be_proven`: only as far as the hole's remains show that it had these batches.
-  absl::StatusOr<MaintenanceJob> FillHole(size_t hole, std::vector<Buffer> batches,
-                                          bool must_be_proven = false);
-  // Loads the log again, without the records below `start`, and those from the hole at `end` on.
-  // No job or read can be in flight.
-  MaintenanceJob Reload(Offset start, TimestampMs now, std::optional<Offset> end = std::nullopt);
-  // No replica has the holes' batches: they become ordinary damage.
-  void AcceptHoles();
-  // A transaction that was open at such a hole has no known outcome. So reads of committed records
-  // fail from its first offset up to the hole. Returns that range, if it has `offset`.
-  std::optional<DamagedRange> UndecidedAt(Offset offset) const;
-
-  // Whether the log has state of this producer, which expires after producer_expiry_ms. A write
-  // counts when it's finished.
-  bool KnowsProducer(ProducerId id) const;
-  // True if producer state might be missing: the log start was raised, by retention or by the
-  // leader, above batches whose producers aren't in this log's state. Before this log counts as a
-  // replica, it can get the state from another one (ProducersPast there, LearnProducers here, page
-  // by page). Until KeepProducers() has made that durable, or TrustProducers() says that no other
-  // replica knows more, a checkpoint would hide the lack.
-  bool lacks_producers() const;
-  // The state of the producers after `after`, sorted by id, as a log that ends at `end` would have
-  // it.
-  ProducerPage ProducersPast(ProducerId after, Offset end) const;
-  // kCorruptLog, kLimitExceeded: nothing was changed.
-  absl::Status LearnProducers(std::string_view producers);
-  // Makes the learned state durable. Nothing else can be in flight.
-  MaintenanceJob KeepProducers();
-  void TrustProducers();
-  // The idempotent producers' state. Equal bytes mean equal behavior (for tests and for comparing
-  // replicas).
-  std::string EncodeProducerState() const;
-
   void CheckInvariants() const;
 
  private:
-  struct Impl;
-  explicit PartitionLog(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit PartitionLog(std::unique_ptr<LogImpl> impl);
+
+  const std::unique_ptr<LogImpl> impl_;
+  LogDamage damage_{impl_.get()};
+  LogProducers producers_{impl_.get()};
+  LogCompactor compactor_{impl_.get()};
 };
 
 // Blocking. The partition whose log is in the directory. nullopt: there is no log. kCorruptLog: the

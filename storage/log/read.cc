@@ -67,8 +67,7 @@ absl::Status ReadError(const SegmentFiles& files, const absl::Status& status) {
 
 // ---- tail cache ----
 
-bool PartitionLog::Impl::ReadFromTail(Offset from, size_t max_bytes, Offset limit,
-                                      ReadResult* result) {
+bool LogImpl::ReadFromTail(Offset from, size_t max_bytes, Offset limit, ReadResult* result) {
   const auto cache = tail.Get<TailCache>();
   if (cache == nullptr || cache->entries.empty() || from < cache->entries.front().base) {
     return false;
@@ -86,7 +85,7 @@ bool PartitionLog::Impl::ReadFromTail(Offset from, size_t max_bytes, Offset limi
   return true;
 }
 
-void PartitionLog::Impl::AddToTail(std::vector<WriteJob::State::Batch>& batches) {
+void LogImpl::AddToTail(std::vector<WriteJob::State::Batch>& batches) {
   auto cache = tail.Get<TailCache>();
   if (cache == nullptr) cache = std::make_shared<TailCache>();
   if (!cache->entries.empty() && cache->entries.back().next != batches.front().header.base_offset) {
@@ -108,7 +107,7 @@ void PartitionLog::Impl::AddToTail(std::vector<WriteJob::State::Batch>& batches)
 
 // Data below `before` was compacted. If a consumer got old values from memory and continued with
 // the compacted data on disk, it would miss deletions whose tombstones compaction has removed.
-void PartitionLog::Impl::DropFromTail(Offset before) {
+void LogImpl::DropFromTail(Offset before) {
   auto cache = tail.Get<TailCache>();
   if (cache == nullptr || cache->entries.empty() || cache->entries.front().base >= before) return;
   while (!cache->entries.empty() && cache->entries.front().base < before) {
@@ -121,8 +120,7 @@ void PartitionLog::Impl::DropFromTail(Offset before) {
 
 // ---- plan ----
 
-bool PartitionLog::Impl::FindAborted(Offset from, Offset to,
-                                     std::vector<AbortedTransaction>* found) const {
+bool LogImpl::FindAborted(Offset from, Offset to, std::vector<AbortedTransaction>* found) const {
   state.transactions.spanning().Find(from, to, found);
   for (size_t i = SegmentOf(from); i < state.segments.size() && state.segments[i].base < to; ++i) {
     if (state.segments[i].has_aborted_on_disk()) return false;
@@ -133,7 +131,7 @@ bool PartitionLog::Impl::FindAborted(Offset from, Offset to,
 
 absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Offset limit,
                                                bool lists_aborted) {
-  Impl& impl = *impl_;
+  LogImpl& impl = *impl_;
   limit = std::min(limit, impl.state.end);
   if (from < impl.state.log_start || from > limit) {
     return MakeError(
@@ -150,7 +148,8 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
   job.state_ = std::make_unique<ReadJob::State>();
   ReadJob::State& state = *job.state_;
   state.result.next_offset = from;
-  if (const auto range = UndecidedAt(from); range.has_value() && lists_aborted && from < limit) {
+  if (const auto range = damage().UndecidedAt(from);
+      range.has_value() && lists_aborted && from < limit) {
     state.refusal = Undecided(impl.identity, *range);
     return job;
   }
@@ -224,9 +223,9 @@ ReadResult ReadJob::State::Collect(SegmentCursor& cursor) const {
   ReadResult read;
   read.next_offset = from;
   const uint64_t position = cursor.place().position;
-  while (cursor.header().next_offset() <= limit) {
-    read.bytes += cursor.bytes().size();
-    read.next_offset = cursor.header().next_offset();
+  while (cursor.batch().header().next_offset() <= limit) {
+    read.bytes += cursor.batch().bytes().size();
+    read.next_offset = cursor.batch().header().next_offset();
     const std::optional<size_t> size = cursor.NextSizeAtHand();
     if (read.next_offset == limit || !size.has_value() || read.bytes + *size > max_bytes) break;
     if (!cursor.NextIntact().value_or(false)) break;

@@ -62,7 +62,7 @@ absl::Status ScrubWork::Verify() {
     result.next = at.offset;
     result.position = at.position;
     if (step != Step::kBatch) return NoteDamage(cursor);
-    const BatchHeader& header = cursor.header();
+    const BatchHeader& header = cursor.batch().header();
     if (header.base_offset >= from) {
       result.digest = ExtendDigest(
           result.digest,
@@ -75,9 +75,14 @@ absl::Status ScrubWork::Verify() {
 }
 
 absl::Status ScrubWork::NoteDamage(SegmentCursor& cursor) {
+  if (result.next >= from && result.next < damaged_to) {
+    result.damaged = true;
+    result.following = damaged_to;
+    return absl::OkStatus();
+  }
+  CATAMARAN_RETURN_IF_ERROR(cursor.Next().status());
+  const IndexEntry intact = cursor.place();
   if (skips && result.next < from) {
-    CATAMARAN_RETURN_IF_ERROR(cursor.Next().status());
-    const IndexEntry intact = cursor.place();
     if (intact.offset <= from) {  // it's further than a seek reaches
       segment.files->scrubbed = intact;
       result.next = from;
@@ -87,14 +92,13 @@ absl::Status ScrubWork::NoteDamage(SegmentCursor& cursor) {
     result.hidden = {from, intact.offset, static_cast<int64_t>(intact.position - result.position)};
   }
   result.damaged = true;
-  result.following = result.hidden.has_value() ? result.hidden->to : segment.end;
+  result.following = intact.offset;
   return absl::OkStatus();
 }
 
-// ---- PartitionLog -------------------------------------------------------------------------------
+// ---- on the shard ----
 
-std::optional<std::pair<Offset, Offset>> PartitionLog::NextFinished(Offset from,
-                                                                    Offset limit) const {
+std::optional<std::pair<Offset, Offset>> LogDamage::NextFinished(Offset from, Offset limit) const {
   const LogState& state = impl_->state;
   from = std::max(from, state.log_start);
   const auto next = std::partition_point(state.segments.begin(), state.segments.end(),
@@ -103,8 +107,7 @@ std::optional<std::pair<Offset, Offset>> PartitionLog::NextFinished(Offset from,
   return std::pair(std::max(next->base, state.log_start), next->end);
 }
 
-std::unique_ptr<ScrubWork> PartitionLog::Impl::PlanScrub(Offset from, Offset to,
-                                                         size_t bytes_max) const {
+std::unique_ptr<ScrubWork> LogImpl::PlanScrub(Offset from, Offset to, size_t bytes_max) const {
   const Segment& segment = state.segments[SegmentOf(from)];
   auto work = std::make_unique<ScrubWork>();
   work->segment = ViewOf(segment);
@@ -118,9 +121,9 @@ std::unique_ptr<ScrubWork> PartitionLog::Impl::PlanScrub(Offset from, Offset to,
   return work;
 }
 
-std::optional<MaintenanceJob> PartitionLog::TakeScrub(Offset from, Offset to, size_t bytes_max,
-                                                      uint32_t digest, bool skips) {
-  Impl& impl = *impl_;
+std::optional<MaintenanceJob> LogDamage::TakeScrub(Offset from, Offset to, size_t bytes_max,
+                                                   uint32_t digest, bool skips, Offset damaged_to) {
+  LogImpl& impl = *impl_;
   const LogState& state = impl.state;
   if (impl.maintenance_in_flight || impl.closed || !impl.health.ok()) return std::nullopt;
   from = std::max(from, state.log_start);
@@ -129,6 +132,7 @@ std::optional<MaintenanceJob> PartitionLog::TakeScrub(Offset from, Offset to, si
   std::unique_ptr<ScrubWork> work = impl.PlanScrub(from, to, bytes_max);
   work->result.digest = digest;
   work->skips = skips;
+  work->damaged_to = damaged_to;
   work->begins_segment = from == std::max(work->segment.base(), state.log_start);
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);
@@ -141,12 +145,11 @@ const ScrubResult* MaintenanceJob::scrubbed() const {
   return state_->kind != State::Kind::kScrub || work->mends() ? nullptr : &work->result;
 }
 
-absl::AnyInvocable<std::optional<DamagedRange>()> PartitionLog::PlanDamageSurvey(
-    Offset from) const {
+absl::AnyInvocable<std::optional<DamagedRange>()> LogDamage::PlanDamageSurvey(Offset from) const {
   using Step = SegmentCursor::Step;
   const Offset at = UndecidedAt(from).value_or(DamagedRange{from, from}).to;
-  if (at >= end() || from < log_start()) return [] { return std::nullopt; };
-  return [from, work = impl_->PlanScrub(at, end(), 0)]() -> std::optional<DamagedRange> {
+  if (at >= impl_->state.end || from < impl_->state.log_start) return [] { return std::nullopt; };
+  return [from, work = impl_->PlanScrub(at, impl_->state.end, 0)]() -> std::optional<DamagedRange> {
     SegmentCursor cursor(work->segment, work->FindBegin());
     const bool is_damaged = cursor.SeekTo(work->from).value_or(Step::kEnd) == Step::kDamage;
     const Offset to = is_damaged && cursor.Next().ok() ? cursor.place().offset : work->from;

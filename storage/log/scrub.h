@@ -5,11 +5,9 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "base/buffer.h"
 #include "base/ids.h"
 #include "storage/log/partition_log.h"
 #include "storage/segment/segment.h"
@@ -28,11 +26,12 @@ struct ScrubWork {
   size_t bytes_max = 0;
   bool begins_segment = false;  // `from` is its first offset that isn't deleted
   bool skips = false;           // damage before `from`
+  Offset damaged_to{0};         // see LogDamage::TakeScrub()
   ScrubResult result;           // for a repair: the damaged place
   IndexEntry verified;          // the last batch that was intact
   // For a repair: whole batches, the first of which replaces the damaged one. It stops at `to`.
-  std::vector<Buffer> batches;
-  bool must_be_proven = false;  // see PartitionLog::RepairFrom()
+  BoundBatches batches;
+  bool must_be_proven = false;  // see LogDamage::RepairFrom()
   bool has_originals = false;   // no compaction has changed the batches from the damaged one on
   LeaderEpoch epoch_before = kNoLeaderEpoch;  // of the batch before the damaged one
 

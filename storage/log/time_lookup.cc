@@ -46,10 +46,10 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchSegment(
     CATAMARAN_ASSIGN_OR_RETURN(const Step step, cursor.SeekTo(log_start));
     if (step == Step::kEnd || cursor.place().offset >= limit) return std::nullopt;
     if (step == Step::kDamage) return cursor.DamageError();
-    const BatchHeader& header = cursor.header();
+    const BatchHeader& header = cursor.batch().header();
     if (header.max_timestamp < timestamp || header.is_control()) continue;
     CATAMARAN_ASSIGN_OR_RETURN(const auto found,
-                               SearchBatch(cursor.bytes(), timestamp, log_start, limit));
+                               SearchBatch(cursor.batch().bytes(), timestamp, log_start, limit));
     if (found.has_value()) return found;
   }
 }
@@ -87,7 +87,7 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchBatch(std::string_view b
 
 absl::AnyInvocable<absl::StatusOr<std::optional<OffsetAndTimestamp>>()>
 PartitionLog::PlanTimestampLookup(TimestampMs timestamp, Offset limit, Offset from) {
-  const Impl& impl = *impl_;
+  const LogImpl& impl = *impl_;
   Lookup lookup;
   lookup.timestamp = timestamp;
   lookup.log_start = std::max(impl.state.log_start, from);
@@ -102,7 +102,7 @@ PartitionLog::PlanTimestampLookup(TimestampMs timestamp, Offset limit, Offset fr
   // Neither the index nor the segment knows the times within an accepted hole.
   std::map<Offset, absl::AnyInvocable<std::optional<DamagedRange>()>> holes;  // by their ends
   for (const DamagedRange& hole : impl.state.unseen) {
-    if (hole.to > lookup.log_start) holes[hole.to] = PlanDamageSurvey(hole.to - 1);
+    if (hole.to > lookup.log_start) holes[hole.to] = damage().PlanDamageSurvey(hole.to - 1);
   }
   return
       [lookup = std::move(lookup), holes = std::move(holes),

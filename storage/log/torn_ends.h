@@ -6,7 +6,7 @@
 //
 // The files of one cut have the same number. No broker reads them, but `catamarand inspect-log`
 // does. They are removed when records that were written after them are deleted. Those without an
-// intact batch can go earlier (PartitionLog::ForgetCut()). All functions are blocking.
+// intact batch can go earlier (LogDamage::ForgetCut()). All functions are blocking.
 #pragma once
 
 #include <optional>

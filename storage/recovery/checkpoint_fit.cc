@@ -31,7 +31,7 @@ absl::StatusOr<bool> EndsOtherwise(const LogDirectory& directory, const LogCheck
   const SegmentView segment = directory.ViewOf(last.name(), log.key);
   SegmentCursor cursor(segment, checkpoint.last_index.FloorOffset(last.end, segment.Begin()));
   CATAMARAN_ASSIGN_OR_RETURN(const SegmentCursor::Step step, cursor.SeekTo(last.end - 1));
-  return step != SegmentCursor::Step::kBatch || cursor.header().leader_epoch != epoch;
+  return step != SegmentCursor::Step::kBatch || cursor.batch().header().leader_epoch != epoch;
 }
 
 }  // namespace

@@ -42,8 +42,8 @@ class SegmentScan {
   std::span<Stretch> found() { return std::span(scan_.stretches).subspan(first_); }
 
   void AddBatch() {
-    const BatchHeader& header = cursor_.header();
-    const SealNotes notes = cursor_.notes();
+    const BatchHeader& header = cursor_.batch().header();
+    const SealNotes notes = cursor_.batch().notes();
     const LeaderEpoch epoch = header.leader_epoch;
     const bool continues = !found().empty() && found().back().has_batches() &&
                            found().back().epoch == epoch &&

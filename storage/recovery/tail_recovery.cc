@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/check.h"
 #include "base/error.h"
 #include "storage/log/aside_copy.h"
 #include "storage/log/torn_ends.h"
@@ -39,9 +40,10 @@ class TailRecovery {
   absl::Status TakeSegment();
   absl::Status EndSegment(const SegmentView& view);
   absl::Status Replay(const Stretch& batches, SegmentCursor& cursor);
-  void Apply(const SegmentCursor& batch);
+  void Apply(const ProvenBatch& batch);
   absl::Status AddMissingSegment(const SegmentName& name);
   absl::Status AddHole(const IndexEntry& to);
+  bool NameEpochs(const LogHole& hole, const Stretch& next);
   absl::Status StoreLogStart();
   void StartOverAt(Offset end);
   absl::Status RemoveDeletedSegments();
@@ -62,6 +64,7 @@ class TailRecovery {
   std::vector<std::shared_ptr<SegmentFiles>> deleted_;  // they have only deleted records
   size_t taken_ = 0;                                    // of the plan's stretches
   bool follows_hole_ = false;                           // the next batch does
+  bool is_last_hole_named_ = false;
 };
 
 absl::Status TailRecovery::Run() {
@@ -211,10 +214,10 @@ absl::Status TailRecovery::Replay(const Stretch& batches, SegmentCursor& cursor)
   for (cursor.MoveTo(batches.begin); state_.end < batches.end.offset;) {
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_there, cursor.NextIntact());
     if (!is_there) return cursor.DamageError();
-    Apply(cursor);
+    Apply(cursor.batch());
     if (state_.end <= options_.durable_before) continue;
-    again.append(cursor.stored_head().data(), kSealedHeadBytes);
-    again.append(cursor.bytes().substr(kSealedHeadBytes));
+    again.append(cursor.batch().stored_head().data(), kSealedHeadBytes);
+    again.append(cursor.batch().bytes().substr(kSealedHeadBytes));
     if (again.size() < kScanWindowBytes && state_.end < batches.end.offset) continue;
     if (segment.bytes != cursor.next_place().position)
       return DamagedSegment(*segment.files, segment.bytes, "it has changed while it was loaded.");
@@ -224,8 +227,9 @@ absl::Status TailRecovery::Replay(const Stretch& batches, SegmentCursor& cursor)
   return absl::OkStatus();
 }
 
-void TailRecovery::Apply(const SegmentCursor& batch) {
+void TailRecovery::Apply(const ProvenBatch& batch) {
   const BatchHeader& header = batch.header();
+  CATAMARAN_CHECK(header.base_offset == state_.end, "a batch doesn't continue the log");
   Segment& segment = state_.segments.back();
   // Reads must find the batch behind a hole.
   const bool follows_hole = std::exchange(follows_hole_, false);
@@ -255,6 +259,25 @@ absl::Status TailRecovery::AddMissingSegment(const SegmentName& name) {
   return WriteFileAtomically(fs_, view.files->log.path(), bytes);
 }
 
+// Adds the epochs of a hole at the log's end. Returns whether all of them are certain.
+bool TailRecovery::NameEpochs(const LogHole& hole, const Stretch& next) {
+  const std::optional<LogHistory>& history = survey_.history;
+  const Offset first = std::max(hole.from, state_.log_start);
+  if (hole.to < plan_.named_before && history->epochs.At(first) != kNoLeaderEpoch) {
+    const EpochHistory named = history->epochs.Within(hole.from, hole.to);
+    for (const auto& [epoch, start] : named.entries()) {
+      state_.epochs.Assign(epoch, std::max(start, hole.from));
+    }
+    return true;
+  }
+  const LeaderEpoch before = state_.epochs.last_epoch();
+  const bool is_sealed = next.epoch_before != kNoLeaderEpoch && next.epoch_before >= before;
+  const LeaderEpoch last = is_sealed ? next.epoch_before : next.epoch;
+  state_.epochs.Assign(last, hole.from);
+  const bool follows_unnamed = follows_hole_ && !is_last_hole_named_;
+  return last == before && !follows_unnamed;
+}
+
 // From the log's end to a place in its last segment.
 absl::Status TailRecovery::AddHole(const IndexEntry& to) {
   CATAMARAN_RETURN_IF_ERROR(StoreLogStart());
@@ -262,21 +285,12 @@ absl::Status TailRecovery::AddHole(const IndexEntry& to) {
   const Stretch& next = plan_.kept[taken_];
   LogHole hole{.from = state_.end,
                .to = to.offset,
-               .next = {next.epoch, next.begin.offset + 1},
                .position = segment.bytes,
                .bytes = to.position - segment.bytes,
                .ends_segment = next.segment != segment.base,
                .might_be_end = state_.end >= plan_.doubt_from};
   if (hole.from < state_.log_start) state_.ForgetProducers();
-  const Offset first = std::max(hole.from, state_.log_start);
-  const std::optional<LogHistory>& history = survey_.history;
-  hole.is_named = hole.to < plan_.named_before && history->epochs.At(first) != kNoLeaderEpoch;
-  if (hole.is_named) {
-    const EpochHistory named = history->epochs.Within(hole.from, hole.to);
-    for (const auto& [epoch, start] : named.entries()) {
-      state_.epochs.Assign(epoch, std::max(start, hole.from));
-    }
-  }
+  hole.is_named = is_last_hole_named_ = NameEpochs(hole, next);
   ++segment.batches;
   segment.bytes += hole.bytes;
   segment.end = state_.end = hole.to;

@@ -32,7 +32,7 @@ absl::StatusOr<AbortedIndex> RebuildAbortedIndex(const SegmentView& view, Offset
     }
     if (step == Step::kDamage) return cursor.DamageError();
     if (step == Step::kEnd) break;
-    builder.Add(cursor.bytes(), cursor.header());
+    builder.Add(cursor.batch().bytes(), cursor.batch().header());
   }
   Segment segment;
   segment.base = view.files->name.base;

@@ -1,8 +1,8 @@
 #include "storage/segment/binding.h"
 
 #include <cstring>
+#include <utility>
 
-#include "base/batch/batch.h"
 #include "base/crc32c.h"
 #include "base/varint.h"
 
@@ -33,6 +33,22 @@ uint32_t BindingOfRuns(const TopicPartitionId& partition, const std::vector<Buff
     }
   }
   return all;
+}
+
+std::optional<BoundBatches> BoundBatches::Check(const TopicPartitionId& partition,
+                                                std::vector<Buffer> runs, uint32_t binding) {
+  if (BindingOfRuns(partition, runs) != binding) return std::nullopt;
+  BoundBatches bound;
+  bound.runs_ = std::move(runs);
+  for (const Buffer& run : bound.runs_) {
+    for (std::string_view rest = run.view(); !rest.empty();) {
+      const auto header = ParseBatchHeader(rest);
+      if (!header.ok() || header->size_bytes() > rest.size()) return std::nullopt;
+      bound.batches_.push_back({*header, rest.substr(0, header->size_bytes())});
+      rest.remove_prefix(header->size_bytes());
+    }
+  }
+  return bound;
 }
 
 }  // namespace catamaran::storage

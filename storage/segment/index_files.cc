@@ -29,7 +29,7 @@ absl::StatusOr<SparseIndex> RebuildIndex(const SegmentView& segment) {
       IndexEntry entry = cursor.place();
       entry.max_timestamp_before = max_timestamp;
       index.MaybeAdd(entry, last == Step::kDamage ? 1 : segment.index_interval);
-      max_timestamp = std::max(max_timestamp, cursor.header().max_timestamp);
+      max_timestamp = std::max(max_timestamp, cursor.batch().header().max_timestamp);
     } else {
       max_timestamp = TimestampMs(INT64_MAX);  // a repair can bring back any time
     }

@@ -31,7 +31,7 @@ inline constexpr std::string_view kOlderCheckpointFile = "checkpoint.older";
 inline constexpr std::string_view kCheckpointFiles[] = {kCleanCheckpointFile, kCheckpointFile,
                                                         kOlderCheckpointFile};  // the newest first
 inline constexpr std::string_view kHistoryFile = "history";
-// An empty file: see PartitionLog::is_cut().
+// An empty file: see LogDamage::is_cut().
 inline constexpr std::string_view kCutFile = "cut";
 inline constexpr uint64_t kCheckpointBytesMax = uint64_t{1} << 30;
 inline constexpr std::string_view kLogSuffix = ".log";

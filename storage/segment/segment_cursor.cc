@@ -34,6 +34,7 @@ absl::StatusOr<SegmentCursor::Step> SegmentCursor::Next(uint64_t reach) {
   }
   if (search_from_.has_value()) return Search(reach);
   place_ = next_;
+  batch_.bytes_ = {};
   if (place_.offset >= view_.end || (recovers() && place_.position >= view_.bytes)) {
     return Step::kEnd;
   }
@@ -136,8 +137,7 @@ absl::StatusOr<bool> SegmentCursor::Take(IndexEntry at, bool is_guess) {
   CATAMARAN_ASSIGN_OR_RETURN(const std::string_view head, Read(at.position, kBatchHeaderBytes));
   const auto stored = ParseStoredHeader(view_.key, {view_.files->name, at.position}, head);
   if (!stored.has_value() || !stored->seal.has_value()) return false;
-  stored_ = *stored;
-  const BatchHeader& batch = stored_.header;
+  const BatchHeader& batch = stored->header;
   if (is_guess) at.offset = batch.base_offset;
   const uint64_t end = at.position + batch.size_bytes();
   if (batch.base_offset != at.offset || batch.next_offset() > view_.end || end > view_.bytes ||
@@ -147,13 +147,16 @@ absl::StatusOr<bool> SegmentCursor::Take(IndexEntry at, bool is_guess) {
   // A header that is read a byte late claims 256 times its length, and too many records.
   if (is_guess && (batch.record_count < 0 || batch.record_count - 1 > batch.last_offset_delta))
     return false;
-  CATAMARAN_ASSIGN_OR_RETURN(bytes_, Read(at.position, batch.size_bytes()));
-  if (bytes_.size() < batch.size_bytes() || Crc32c(bytes_.substr(kSealedHeadBytes)) != batch.crc) {
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string_view bytes, Read(at.position, batch.size_bytes()));
+  if (bytes.size() < batch.size_bytes() || Crc32c(bytes.substr(kSealedHeadBytes)) != batch.crc) {
     return false;
   }
   if (!view_.HasEpochOf(batch)) return false;
 
-  std::memcpy(head_.data(), bytes_.data(), head_.size());
+  batch_.header_ = batch;
+  batch_.bytes_ = bytes;
+  batch_.notes_ = *stored->seal;
+  std::memcpy(batch_.head_.data(), bytes.data(), batch_.head_.size());
   UnsealBatch(batch, window_.AtHand(at.position).data());
   place_ = at;
   MoveTo({batch.next_offset(), end, at.ordinal + 1});

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "base/check.h"
 #include "storage/log/epoch_history.h"
 #include "storage/segment/file_window.h"
 #include "storage/segment/seal.h"
@@ -41,12 +42,30 @@ struct SegmentView {
   Purpose purpose = Purpose::kRead;
 };
 
+// A stored batch that has its checksum and the seal of its place, lies within its view, and has the
+// log's epoch for its offset. Only a cursor makes one, which lasts until that cursor's next step.
+class ProvenBatch {
+ public:
+  ProvenBatch(const ProvenBatch&) = delete;
+
+  const BatchHeader& header() const { return header_; }
+  std::string_view bytes() const { return bytes_; }  // Kafka's
+  const SealedHead& stored_head() const { return head_; }
+  const SealNotes& notes() const { return notes_; }
+
+ private:
+  friend class SegmentCursor;
+  ProvenBatch() = default;
+
+  BatchHeader header_;
+  std::string_view bytes_;
+  SealedHead head_ = {};
+  SealNotes notes_;
+};
+
 // Gives verified batches and damaged ranges, from front to back. Wrong bytes, a bad sector and a
 // file that is short or missing are all damage, and only of the batches that they touch. Blocking;
 // one owner. Errors are those of FileWindow.
-//
-// Invariant: a batch has its checksum and the seal of its place, lies within the view, and has the
-// log's epoch for its offset.
 class SegmentCursor {
  public:
   enum class Step : uint8_t {
@@ -71,11 +90,11 @@ class SegmentCursor {
   const IndexEntry& place() const { return place_; }
 
   // ---- of a batch, until the next step ----
-  const BatchHeader& header() const { return stored_.header; }
-  std::string_view bytes() const { return bytes_; }  // Kafka's
-  const SealedHead& stored_head() const { return head_; }
+  const ProvenBatch& batch() const {
+    CATAMARAN_CHECK(!batch_.bytes_.empty() && !search_from_ && !passed_, "no batch is proven");
+    return batch_;
+  }
   const IndexEntry& next_place() const { return next_; }
-  SealNotes notes() const { return *stored_.seal; }
   // The size of the next batch, if the cursor can take it without giving up the earlier ones.
   std::optional<size_t> NextSizeAtHand() const;
   // Such batches, to keep.
@@ -99,9 +118,7 @@ class SegmentCursor {
 
   IndexEntry place_;
   IndexEntry next_;
-  StoredHeader stored_;
-  SealedHead head_ = {};
-  std::string_view bytes_;
+  ProvenBatch batch_;
 
   IndexEntry damage_;
   std::optional<uint64_t> search_from_;  // set after kDamage

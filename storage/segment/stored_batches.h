@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/check.h"
 #include "storage/segment/seal.h"
 
 namespace catamaran::storage {
@@ -11,6 +12,7 @@ namespace catamaran::storage {
 // The owner can write and clear `log` at any time.
 struct StoredBatches {
   void Add(std::string_view batch, const BatchHeader& header) {
+    CATAMARAN_CHECK(batch.size() == header.size_bytes(), "a batch is sealed with another's header");
     const SealedHead head = SealBatch(key, next, header, notes);
     log.append(head.data(), head.size()).append(batch.substr(head.size()));
     next.position += batch.size();

@@ -84,7 +84,7 @@ void Measure(FileSystem& fs, const Case& c, uint64_t bytes) {
   const LogStats before = log->stats();
   const double cpu = CpuSeconds();
   const MonotonicTime begin = SystemClock().Now();
-  while (auto job = log->TakeCompaction(TimestampMs(1), {end, end, end})) {
+  while (auto job = log->compactor().TakeCompaction(TimestampMs(1), {end, end, end})) {
     Finish(*log, *std::move(job));
   }
   const double wall = std::chrono::duration<double>(SystemClock().Now() - begin).count();

@@ -147,12 +147,12 @@ class HarmedSegment {
       CATAMARAN_CHECK(!is_intact || (follows_harm && !keeps_all_intact), "intact batches stay");
       // Only the broker's high watermarks show a cut between two batches.
       const bool is_traceless = harmed_.size() <= batch.position;
-      CATAMARAN_CHECK(log.is_cut() || is_traceless, "a shorter log has a sign of loss");
+      CATAMARAN_CHECK(log.damage().is_cut() || is_traceless, "a shorter log has a sign of loss");
     }
   }
 
   static void CheckBatch(LogHarness& h, const Written& batch, bool is_intact) {
-    const std::vector<LogHole>& holes = h.log().holes();
+    const std::vector<LogHole>& holes = h.log().damage().holes();
     for (Offset at = batch.header.base_offset; at < batch.header.next_offset(); at += 1) {
       const bool is_in_hole = std::any_of(holes.begin(), holes.end(), [at](const LogHole& hole) {
         return hole.from <= at && at < hole.to;
@@ -172,19 +172,19 @@ class HarmedSegment {
 
   static void CheckSecondOpening(LogHarness& h) {
     const Offset end = h.log().end();
-    const bool is_cut = h.log().is_cut();
+    const bool is_cut = h.log().damage().is_cut();
     const std::vector<EpochStart> epochs = h.log().epochs();
     h.Drop();
     CATAMARAN_CHECK(h.Open().ok(), "it opens again");
     CATAMARAN_CHECK(
-        h.log().end() == end && h.log().is_cut() == is_cut && h.log().epochs() == epochs,
+        h.log().end() == end && h.log().damage().is_cut() == is_cut && h.log().epochs() == epochs,
         "recovery settles");
     CATAMARAN_CHECK(h.log().stats().truncated_bytes == 0, "and cuts nothing more");
   }
 
   void CheckAppend(LogHarness& h) const {
     const Offset end = h.log().end();
-    h.log().AcceptHoles();
+    h.log().damage().AcceptHoles();
     CATAMARAN_CHECK(h.Append(BatchSpec{}, epoch_).ok(), "the log takes appends");
     h.Drop();
     CATAMARAN_CHECK(h.Open().ok() && h.log().end() == end + 1 && h.Read(end).ok(),

@@ -62,7 +62,7 @@ std::map<uint64_t, std::string> SealedIn(FileSystem& fs, const std::string& path
   std::map<uint64_t, std::string> batches;
   storage::SegmentCursor cursor(view, view.Begin());
   for (Step step; (step = *cursor.Next()) != Step::kEnd;) {
-    if (step == Step::kBatch) batches[cursor.place().position] = cursor.bytes();
+    if (step == Step::kBatch) batches[cursor.place().position] = cursor.batch().bytes();
   }
   return batches;
 }
@@ -182,7 +182,7 @@ TEST(ConversionTest, UnprovenBatchesKeepTheirOriginalUntilTheirSegmentGoes) {
   EXPECT_TRUE(ParseBatchHeader(original).ok());
   storage::LogHarness log(fs, SmallSegments());
   ASSERT_EQ(log.Open(), absl::OkStatus());
-  EXPECT_TRUE(log.log().is_cut());
+  EXPECT_TRUE(log.log().damage().is_cut());
   ASSERT_TRUE(log.DeleteRecords(log.log().end()).ok() && log.Maintain().ok());
   EXPECT_THAT(FilesOf(fs, ".original"), IsEmpty());
 }

@@ -56,7 +56,7 @@ inline LogContents ContentsOf(storage::LogHarness& log) {
   const Offset start = log.log().log_start();
   return {start, log.ReadBatches(start).value_or(std::vector<std::string>()),
           storage::ReadCommitted(log.log(), start, log.log().end()), log.log().epochs(),
-          log.log().KnowsProducer(ProducerId(7))};
+          log.log().producers().KnowsProducer(ProducerId(7))};
 }
 
 // Five segments with three epochs, an aborted and a committed transaction, and deleted records,

@@ -30,7 +30,7 @@ def targets_for(path):
 
 class ConcernsTest(unittest.TestCase):
     def test_a_source_builds_only_the_programs_of_its_folder(self):
-        self.assertEqual(targets_for("broker/replica/core/scrubber_peers.cc"), {"replica_test"})
+        self.assertEqual(targets_for("broker/replica/core/repair.cc"), {"replica_test"})
         self.assertEqual(targets_for("metadata/controller/controller_moves.cc"), {"metadata_test"})
         self.assertEqual(targets_for("broker/mirror/feed/feed.cc"), {"mirror_test", "mirroring_test"})
 

@@ -386,8 +386,9 @@ void FaultDriver::RotBit() {
       const metadata::PartitionState* state = image->FindPartition(core.identity().partition);
       if (state == nullptr || state->in_sync_replicas.size() < 3) return;
       const Offset high_watermark = core.view().high_watermark;
-      for (auto segment = core.log()->NextFinished(Offset(0), high_watermark); segment.has_value();
-           segment = core.log()->NextFinished(segment->second, high_watermark)) {
+      for (auto segment = core.log()->damage().NextFinished(Offset(0), high_watermark);
+           segment.has_value();
+           segment = core.log()->damage().NextFinished(segment->second, high_watermark)) {
         const std::string path =
             absl::StrCat(core.identity().directory, "/",
                          storage::SegmentFileName(segment->first, storage::kLogSuffix));

@@ -23,6 +23,11 @@ inline TopicPartitionId TestPartition(int32_t partition = 3) {
           PartitionIndex(partition)};
 }
 
+// As if another replica of the partition had sent them.
+inline BoundBatches Bound(const std::vector<Buffer>& runs) {
+  return BoundBatches::Check(TestPartition(), runs, BindingOfRuns(TestPartition(), runs)).value();
+}
+
 // Everything is read from disk again.
 inline void DropCaches() {
   for (CachePool* pool : {&TailPool(), &IndexPool(), &FileHandlePool()}) {
@@ -168,7 +173,8 @@ class LogHarness {
   absl::Status Compact(std::optional<CompactionBounds> bounds = std::nullopt) {
     const Offset end = log_->end();
     while (true) {
-      auto job = log_->TakeCompaction(now, bounds.value_or(CompactionBounds{end, end, end}));
+      auto job =
+          log_->compactor().TakeCompaction(now, bounds.value_or(CompactionBounds{end, end, end}));
       if (!job.has_value()) return absl::OkStatus();
       job->Run();
       absl::Status status = log_->FinishMaintenance(*std::move(job));

@@ -110,7 +110,7 @@ class LogModel {
     }
     EXPECT_EQ(next, log.end());
     EXPECT_EQ(log.epochs(), EpochsAt(log.log_start(), log.end()));
-    EXPECT_EQ(log.EncodeProducerState(), ProducersAt(log.end()));
+    EXPECT_EQ(log.producers().EncodeProducerState(), ProducersAt(log.end()));
     CheckTransactions(log, read_bytes);
   }
 

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -46,6 +47,9 @@ struct TierConfig {
   Duration upload_after{0};
 };
 
+// When a part of a large message has last arrived from each broker. One for each shard.
+using Arrivals = std::map<BrokerId, MonotonicTime>;
+
 struct ReplicaConfig {
   storage::LogConfig log;
   bool sync = true;        // durability=sync: acknowledged means fdatasync has returned
@@ -59,6 +63,7 @@ struct ReplicaConfig {
   Duration replica_lag_max = std::chrono::seconds(10);
   // Limits copying to replicas that are being added; null: no limit.
   std::shared_ptr<CopyThrottle> throttle;
+  std::shared_ptr<const Arrivals> arrivals;  // can be null
   // Brokers have racks, so readers might wait at a follower for the high watermark (KIP-392).
   bool followers_serve_readers = true;
   bool takes_writes = true;     // of clients; markers pass regardless

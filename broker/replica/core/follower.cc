@@ -116,8 +116,8 @@ void Follower::MaybeTruncate() {
   if (MustKeepAside() && log_.health().ok()) return replica_.KeepAside(agreement.next);
   // The truncated records might have replaced older values that compaction removed. Then the
   // remaining log is incomplete, so the whole log is copied again.
-  session_.begins_anew =
-      !agreement.reset && agreement.next < replica_.high_watermark && log_.is_compacted();
+  session_.begins_anew = !agreement.reset && agreement.next < replica_.high_watermark &&
+                         log_.compactor().is_compacted();
   const Offset to = session_.begins_anew ? log_.log_start() : agreement.next;
   const bool starts_over = agreement.reset || session_.begins_anew;
   const storage::Cause cause =
@@ -161,7 +161,7 @@ void Follower::OnTruncated(const absl::Status& status) {
   // This repeats only while the log shrinks: no agreement but a reset is past the log's end.
   const Agreement& agreement = session_.agreement;
   if (!agreement.reset && log_.end() < agreement.next) return FollowAgain(kFollowAgainAfter);
-  if (!log_.lacks_producers()) return BeginCopying();
+  if (!log_.producers().lacks_producers()) return BeginCopying();
   session_.phase = Phase::kLearning;
   Send(ProducersRequest{session_.number, kNoProducerId});
 }
@@ -180,7 +180,8 @@ void Follower::OnProducers(const ProducersAnswer& answer) {
   if (session_.phase != Phase::kLearning || answer.session != session_.number) return;
   const bool more = answer.next != kNoProducerId;
   const bool rises = !more || answer.next > session_.learned_to;
-  if (!rises || !log_.LearnProducers(answer.producers.view()).ok()) return AbandonSession();
+  if (!rises || !log_.producers().LearnProducers(answer.producers.view()).ok())
+    return AbandonSession();
   if (more) {
     session_.learned_to = answer.next;
     Send(ProducersRequest{answer.session, answer.next});
@@ -192,14 +193,14 @@ void Follower::OnProducers(const ProducersAnswer& answer) {
 // The leader has lost its checkpoint.
 void Follower::OnProducersRequest(const ProducersRequest& request) {
   if (session_.phase < Phase::kLearning || request.session != session_.number) return;
-  storage::ProducerPage page = log_.ProducersPast(request.after, log_.end());
+  storage::ProducerPage page = log_.producers().ProducersPast(request.after, log_.end());
   Send(ProducersAnswer{request.session, page.next, Buffer::FromString(std::move(page.producers))});
 }
 
 void Follower::MaybeKeepProducers() {
   if (!session_.learned || replica_.maintaining()) return;
-  if (!log_.lacks_producers()) return BeginCopying();
-  if (log_.health().ok()) replica_.StartJob(JobKind::kRoutine, log_.KeepProducers());
+  if (!log_.producers().lacks_producers()) return BeginCopying();
+  if (log_.health().ok()) replica_.StartJob(JobKind::kRoutine, log_.producers().KeepProducers());
 }
 
 // ---- copying ----

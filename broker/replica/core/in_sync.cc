@@ -96,11 +96,6 @@ void InSync::SetStuck(BrokerId broker, Offset at) {
   if (FollowerState* follower = Find(broker)) follower->stuck_at = at;
 }
 
-bool InSync::AreAllStuck() const {
-  return std::all_of(followers_.begin(), followers_.end(),
-                     [](const FollowerState& f) { return f.stuck_at.has_value(); });
-}
-
 void InSync::BeginRemoval(BrokerId broker, int64_t broker_epoch, uint64_t session, Offset end,
                           MonotonicTime now, bool stays_eligible) {
   BeginSession(broker, broker_epoch, session, end, now);

@@ -88,7 +88,6 @@ class InSync {
   void EndSession(BrokerId broker);
   void SetMinJoinOffset(BrokerId broker, Offset end);
   void SetStuck(BrokerId broker, Offset at);
-  bool AreAllStuck() const;
   // A producer might have been told that all in-sync replicas have synced the records below `end`.
   // For the rest of this leader epoch, a follower must sync them before it joins the in-sync set,
   // even on an async topic.

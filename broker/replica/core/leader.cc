@@ -51,7 +51,7 @@ Leader::Leader(ReplicaState& replica, Scrubber& scrubber, Offset deleting_to)
 void Leader::Advance() {
   produces_.ReleaseSynced();  // first, so that a retry isn't answered before its original
   RaiseHighWatermark();
-  if (log_.lacks_producers() && producer_search_.Advance(produces_.has_queued())) {
+  if (log_.producers().lacks_producers() && producer_search_.Advance(produces_.has_queued())) {
     DismissFollowersIf([](const Copying& copying) { return !copying.started; });  // they ask again
   }
   produces_.Advance();
@@ -79,7 +79,7 @@ void Leader::RaiseHighWatermark() {
 
 void Leader::ProposeInSync() {
   // This replica was about to give up its damaged log, but no other replica can lead any more.
-  if (!OthersMayLead(replica_.partition) && log_.ServeDamaged()) scrubber_.NoteDamage();
+  if (!OthersMayLead(replica_.partition) && log_.damage().ServeDamaged()) scrubber_.known().Note();
   if (!replica_.is_replicated()) return;
   const ReplicaConfig& config = replica_.config;
   std::optional<InSyncProposal> proposal =

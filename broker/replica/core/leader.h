@@ -76,7 +76,6 @@ class Leader {
   bool wants_sync() const { return produces_.wants_own_sync(); }
   Offset LogStartDue() const;  // up to where this log can delete now; 0: nothing
   Offset SentToAll() const;    // the high watermark at most
-  Offset ReachedBy(const FollowerState& follower) const;  // by its request or its last position
 
   const InSync& in_sync() const { return in_sync_; }
   Offset wanted_log_start() const { return wanted_log_start_; }

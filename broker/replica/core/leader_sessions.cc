@@ -73,12 +73,13 @@ Agreement Leader::AgreeWith(BrokerId follower, const LogOutline& log) {
   const auto it = began_anew_.find(follower);
   // No replica ever had the tombstones that a mirror's source has removed, unless an unclean
   // election has lost them since this follower copied its last batch.
-  const bool is_fed_from_there = agreement.next >= log_.as_fed_from() && !log.epochs.empty() &&
+  const bool is_fed_from_there = agreement.next >= log_.compactor().as_fed_from() &&
+                                 !log.epochs.empty() &&
                                  log.epochs.back().epoch >= replica_.partition.unclean_epoch;
   // Nothing shows whether converted batches are a mirror's. They can be above the high watermark.
   const bool knows = (held && replica_.partition.is_fed()) ||
-                     agreement.next >= log_.tombstones_complete_from() || is_fed_from_there ||
-                     (it != began_anew_.end() && agreement.next >= it->second);
+                     agreement.next >= log_.compactor().tombstones_complete_from() ||
+                     is_fed_from_there || (it != began_anew_.end() && agreement.next >= it->second);
   if (agreement.next > log.start && !knows) agreement = {log_.log_start(), true};
   return agreement;
 }
@@ -115,7 +116,7 @@ bool Leader::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& 
   }
   const Agreement agreement = AgreeWith(from, request.log);
   const bool deletes_copies = agreement.reset && !request.log.empty() &&
-                              request.log.end > log_.log_start() && log_.is_compacted();
+                              request.log.end > log_.log_start() && log_.compactor().is_compacted();
   if (deletes_copies && (KnowsDamage(from) || !IsVerifiedFor(from))) return false;
   in_sync_.BeginSession(from, broker_epoch, request.session, end, replica_.now.mono);
   rebuilds_.erase(from);
@@ -136,12 +137,12 @@ bool Leader::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& 
 bool Leader::OnProducersRequest(BrokerId from, const ProducersRequest& request) {
   const Copying* copying = FindCopying(from, request.session);
   if (copying == nullptr || copying->started) return false;
-  if (log_.lacks_producers()) {
+  if (log_.producers().lacks_producers()) {
     producer_search_.Ask(from, request.session, /*knows_all=*/false);
     return true;
   }
   in_sync_.SetMinJoinOffset(from, log_.end());
-  storage::ProducerPage page = log_.ProducersPast(request.after, copying->next);
+  storage::ProducerPage page = log_.producers().ProducersPast(request.after, copying->next);
   replica_.SendToFollower(from, ProducersAnswer{request.session, page.next,
                                                 Buffer::FromString(std::move(page.producers))});
   return true;
@@ -159,7 +160,7 @@ bool Leader::OnPosition(BrokerId from, const FollowerPosition& position) {
   if (copying == nullptr) return false;
   // The first position confirms that the follower has truncated its log as told.
   if (!copying->started && copying->begins_anew) began_anew_[from] = Offset(0);
-  if (!std::exchange(copying->started, true) && log_.lacks_producers()) {
+  if (!std::exchange(copying->started, true) && log_.producers().lacks_producers()) {
     producer_search_.Ask(from, position.session, /*knows_all=*/true);
   }
   while (!copying->sent.empty() && copying->sent.front().end <= position.written_end) {
@@ -179,7 +180,7 @@ bool Leader::OnPosition(BrokerId from, const FollowerPosition& position) {
 
 // Records that are damaged on this leader might be intact in the log that a follower would delete.
 bool Leader::KnowsDamage(BrokerId follower) {
-  if (!scrubber_.knows_damage() && !replica_.has_holes()) return false;
+  if (!scrubber_.known().exists() && !replica_.has_holes()) return false;
   in_sync_.SetStuck(follower, Offset(0));
   scrubber_.VerifyIfDamageIsGone();
   return true;
@@ -195,7 +196,8 @@ void Leader::OnRebuildRequest(BrokerId from, int64_t broker_epoch, const Rebuild
   if (!leads || !in_sync_.MayFollow(from, broker_epoch, request.session)) return;
   NoteDamaged(from);
   if (KnowsDamage(from)) {
-    const bool stays = scrubber_.IsLastResort() && scrubber_.unreadable().has_value();
+    const bool stays =
+        scrubber_.known().IsLastResort() && scrubber_.known().unreadable().has_value();
     if (stays) replica_.SendToFollower(from, SessionEnd{request.session});
     return;
   }
@@ -243,14 +245,6 @@ Offset Leader::SentToAll() const {
   Offset sent = replica_.high_watermark;
   for (const Copying& copying : followers_) sent = std::min(sent, copying.next);
   return sent;
-}
-
-Offset Leader::ReachedBy(const FollowerState& follower) const {
-  Offset reached = std::max(follower.written_end, Offset(0));
-  for (const Copying& copying : followers_) {
-    if (copying.to == follower.broker) reached = std::max(reached, copying.begin);
-  }
-  return reached;
 }
 
 void Leader::CopyMore() {
@@ -359,8 +353,8 @@ void Leader::SendCopies(Copying* copying, storage::ReadResult result, int64_t re
     replica_.config.throttle->Charge(bytes, replica_.now.mono);
     copying->move_window.OnSent(result.next_offset, replica_.now.mono);
   }
-  const bool as_fed =
-      copying->next < log_.tombstones_complete_from() && copying->next >= log_.as_fed_from();
+  const bool as_fed = copying->next < log_.compactor().tombstones_complete_from() &&
+                      copying->next >= log_.compactor().as_fed_from();
   copying->in_flight += counted;
   copying->next = result.next_offset;
   copying->sent.push_back(

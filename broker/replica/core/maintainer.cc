@@ -35,7 +35,7 @@ bool Maintainer::HandleClockStep() {
 void Maintainer::TakeTurn(bool scrubbing) {
   storage::PartitionLog& log = *replica_.log;
   turned_away_ = scrubbing;
-  if (replica_.maintaining() || log.lacks_producers()) return;
+  if (replica_.maintaining() || log.producers().lacks_producers()) return;
   const bool retains =
       !replica_.partition.tier && !MightBeRewound(replica_);  // a tier has its own rules
   // Jobs that free space come first, but not twice in a row, so that checkpoints get a turn.
@@ -54,14 +54,14 @@ void Maintainer::TakeTurn(bool scrubbing) {
   constexpr int kBusyTurnsMax = 4;
   if (busy_turns_ == kBusyTurnsMax) {
     busy_turns_ = 0;
-    if (replica_.config.log.compact && !log.compacting()) MaybeCompact();
+    if (replica_.config.log.compact && !log.compactor().compacting()) MaybeCompact();
     if (replica_.maintaining()) return;
   }
   std::optional<storage::MaintenanceJob> job = log.TakeMaintenance(
       replica_.now.wall, replica_.high_watermark, retains && !replica_.is_replicated());
   busy_turns_ = job.has_value() ? busy_turns_ + 1 : 0;
   if (job.has_value()) return replica_.StartJob(JobKind::kRoutine, *std::move(job));
-  if (replica_.config.log.compact || log.compacting()) MaybeCompact();
+  if (replica_.config.log.compact || log.compactor().compacting()) MaybeCompact();
 }
 
 void Maintainer::OnMaintenanceDone(JobKind kind, const absl::Status& status) {
@@ -74,13 +74,13 @@ void Maintainer::OnMaintenanceDone(JobKind kind, const absl::Status& status) {
 }
 
 void Maintainer::OnTick() {
-  if (replica_.serving() && replica_.log->compacting()) MaybeCompact();
+  if (replica_.serving() && replica_.log->compactor().compacting()) MaybeCompact();
 }
 
 bool Maintainer::Advance() {
   MaybeMoveLogStart();
   // The timer starts the next step, so that other jobs get a turn in between.
-  if (replica_.log->compacting() && MayCompact()) replica_.WakeBy(NextCompactionStep());
+  if (replica_.log->compactor().compacting() && MayCompact()) replica_.WakeBy(NextCompactionStep());
   return std::exchange(round_due_, false) && !replica_.maintaining();
 }
 
@@ -101,7 +101,8 @@ void Maintainer::MoveLogStart(Offset start) {
 }
 
 bool Maintainer::MayCompact() const {
-  return !replica_.maintaining() && replica_.knows_partition() && !replica_.log->lacks_producers();
+  return !replica_.maintaining() && replica_.knows_partition() &&
+         !replica_.log->producers().lacks_producers();
 }
 
 MonotonicTime Maintainer::NextCompactionStep() const {
@@ -131,8 +132,8 @@ void Maintainer::MaybeCompact() {
   const Offset copied = leader != nullptr ? leader->SentToAll() : replica_.high_watermark;
   Offset stable = replica_.last_stable();
   if (replica_.config.is_write_table) stable = std::min(stable, EndOfOldRequests());
-  std::optional<storage::MaintenanceJob> job =
-      replica_.log->TakeCompaction(replica_.now.wall, {replica_.high_watermark, stable, copied});
+  std::optional<storage::MaintenanceJob> job = replica_.log->compactor().TakeCompaction(
+      replica_.now.wall, {replica_.high_watermark, stable, copied});
   if (!job.has_value()) return;
   compact_again_ = replica_.now.mono + kCompactionStepInterval;
   written_since_step_ = std::clamp(written_since_step_, kWrittenBytesPerStep, kWrittenBytesMax) -

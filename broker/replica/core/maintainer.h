@@ -29,7 +29,7 @@ class Maintainer {
   bool Advance();
 
   Offset deleting_to() const { return deleting_to_; }
-  bool is_idle() const { return !made_room_ && !replica_.log->compacting(); }
+  bool is_idle() const { return !made_room_ && !replica_.log->compactor().compacting(); }
 
  private:
   struct PastEnd {

@@ -55,7 +55,7 @@ struct FollowAnswer {
   bool operator==(const FollowAnswer&) const = default;
 };
 
-// A log that lacks producer state (storage::PartitionLog::lacks_producers) asks for the producers
+// A log that lacks producer state (storage::LogProducers::lacks_producers) asks for the producers
 // past `after`. A leader does so, too, once a follower has truncated.
 struct ProducersRequest {
   uint64_t session = 0;
@@ -84,7 +84,7 @@ struct CopiedBatches {
   // Of the batches, as the leader's log knows them (storage/segment/binding.h). 0 without any.
   uint32_t binding = 0;
   std::vector<Buffer> runs;  // each a concatenation of whole batches; may be none
-  // Only a mirror's source has compacted them (storage::PartitionLog::as_fed_from).
+  // Only a mirror's source has compacted them (storage::LogCompactor::as_fed_from).
   bool as_fed = false;
   // Of the leader's segment, for a follower that isn't in sync. So a move doesn't restart the age
   // of records.
@@ -99,7 +99,7 @@ struct BatchRequest {
     kSameBytes,  // the sender's log isn't compacted
     kAnyForm,    // it checks that the batches are the same, or fills a hole
     kCommitted,  // the same for a leader's hole: its log has whatever is committed there
-    kGuessed,    // as kCommitted, but nothing proves the mark, so the recipient's might be right
+    kUnproven,   // as kCommitted, but nothing names the epoch, so the recipient's might be right
   };
   uint64_t session = 0;
   Offset from{0};
@@ -124,7 +124,8 @@ struct BatchAnswer {
   Offset log_start{0};
   uint32_t binding = 0;  // as in CopiedBatches
   std::vector<Buffer> runs = {};
-  LogMark mark = {};      // with a refusal: see CloserMark()
+  // With a refusal: the epoch of its batch at that offset, if the request has a later one.
+  LogMark mark = {};
   LogMark end = {};       // of its log
   bool is_sound = false;  // its log shows no sign of loss
   // With kDamaged: where it can read again. 0: unknown.

@@ -17,7 +17,8 @@ ProducerCharges::~ProducerCharges() {
 absl::Status ProducerCharges::Admit(const ProduceCommand& command) {
   if (command.budget_owner.empty()) return absl::OkStatus();
   const auto header = ParseBatchHeader(command.batch);
-  if (!header.ok() || !header->has_producer() || replica_.log->KnowsProducer(header->producer_id)) {
+  if (!header.ok() || !header->has_producer() ||
+      replica_.log->producers().KnowsProducer(header->producer_id)) {
     return absl::OkStatus();
   }
   const auto own = charged_.find(command.budget_owner);
@@ -37,7 +38,7 @@ absl::Status ProducerCharges::Admit(const ProduceCommand& command) {
 void ProducerCharges::ReleaseRejected() {
   for (const auto& [owner, id] : std::exchange(unconfirmed_, {})) {
     const auto own = charged_.find(owner);
-    if (own == charged_.end() || replica_.log->KnowsProducer(id)) continue;
+    if (own == charged_.end() || replica_.log->producers().KnowsProducer(id)) continue;
     if (own->second.erase(id) > 0) ledger_->Add(owner, -1);
     if (own->second.empty()) charged_.erase(own);
   }
@@ -48,7 +49,9 @@ void ProducerCharges::OnTick() {
   if (replica_.now.mono >= look_at_) {
     look_at_ = replica_.now.mono + kReleaseProducersInterval;
     // A producer whose first batch is being written just now gets its entry for free.
-    const auto is_gone = [this](ProducerId id) { return !replica_.log->KnowsProducer(id); };
+    const auto is_gone = [this](ProducerId id) {
+      return !replica_.log->producers().KnowsProducer(id);
+    };
     for (auto it = charged_.begin(); it != charged_.end();) {
       const int64_t before = std::ssize(it->second);
       absl::erase_if(it->second, is_gone);

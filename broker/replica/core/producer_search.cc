@@ -22,11 +22,11 @@ void ProducerSearch::Ask(BrokerId follower, uint64_t session, bool knows_all) {
 
 bool ProducerSearch::OnAnswer(BrokerId from, const ProducersAnswer& answer) {
   const auto it = asked_.find(from);
-  if (!replica_.log->lacks_producers() || it == asked_.end()) return true;
+  if (!replica_.log->producers().lacks_producers() || it == asked_.end()) return true;
   Asked& asked = it->second;
   const bool is_last = answer.next == kNoProducerId;
   if (!is_last && answer.next <= asked.after) return false;
-  if (!replica_.log->LearnProducers(answer.producers.view()).ok()) return false;
+  if (!replica_.log->producers().LearnProducers(answer.producers.view()).ok()) return false;
   asked.has_told_all = is_last;
   if (is_last) return true;
   asked.after = answer.next;
@@ -49,7 +49,7 @@ bool ProducerSearch::Advance(bool produces_wait) {
     replica_.WakeBy(ends_);
     return false;
   }
-  replica_.log->TrustProducers();
+  replica_.log->producers().TrustProducers();
   return true;
 }
 

@@ -196,7 +196,7 @@ absl::Status Produces::CheckSuccessors(const ProduceCommand& command,
   const auto successors = command.successors->Of(command.owner, header->producer_id);
   // No write is in flight now, so the log knows of all but those that are staged with this one.
   const auto writes_here = [&](ProducerId id) {
-    return staged->contains(id) || log_.KnowsProducer(id);
+    return staged->contains(id) || log_.producers().KnowsProducer(id);
   };
   if (successors.has_value() && std::none_of(successors->begin(), successors->end(), writes_here)) {
     staged->insert(header->producer_id);

@@ -64,7 +64,7 @@ class Produces {
                                absl::flat_hash_set<ProducerId>* staged) const;
   // Whether the queued batches wait until the log's earlier ones are committed.
   bool Gathers() const;
-  bool Waits() const { return log_.lacks_producers() || Gathers(); }
+  bool Waits() const { return log_.producers().lacks_producers() || Gathers(); }
   void Stage();
   // These two are in mirrored_writes.cc.
   absl::Status CheckWriter(const ProduceCommand& command) const;

@@ -84,7 +84,7 @@ PartitionView Readers::view() const {
   view.log_end = replica_.log->end();
   view.end_known = leader != nullptr ? leader->knows_end() : !replica_.leading();
   if (replica_.leading() && replica_.config.log.compact)
-    view.tombstones_from = replica_.log->tombstones_complete_from();
+    view.tombstones_from = replica_.log->compactor().tombstones_complete_from();
   return view;
 }
 
@@ -277,7 +277,7 @@ void Readers::FinishRead(ReplicaOutput::Read read, absl::StatusOr<storage::ReadR
   if (command.budget != nullptr) {
     command.budget->GiveBack(read.reserved - static_cast<int64_t>(result->bytes));
   }
-  if (result->from_disk) scrubber_.OnReadFromDisk(command.offset, result->next_offset);
+  if (result->from_disk) scrubber_.known().OnReadFromDisk(command.offset, result->next_offset);
   Answer(command, absl::OkStatus(), *std::move(result));
 }
 
@@ -290,7 +290,7 @@ void Readers::ReadCold(ReadCommand command) {
 void Readers::FinishColdRead(ColdRead read, absl::StatusOr<storage::ReadResult> result) {
   ReadCommand& command = read.command;
   if (replica_.serving() && ReasonOf(result.status()) == Reason::kCorruptLog &&
-      command.offset >= LocalStart() && !scrubber_.unreadable().has_value()) {
+      command.offset >= LocalStart() && !scrubber_.known().unreadable().has_value()) {
     result = replica_.RetryLater("has to be read from another replica");
   }
   if (replica_.serving() && IsInBucket(std::min(command.offset, read.state->end() - 1)) &&
@@ -453,10 +453,10 @@ void Readers::ServeLocalOffset(OffsetCommand command,
     answer.local_start = std::max(LocalStart(), answer.view.log_start);
     if (tier && !tier->is_empty()) answer.uploaded = tier->uploaded;
     if (command.wants_producers) {
-      answer.producers = replica_.log->DescribeProducers();
+      answer.producers = replica_.log->producers().DescribeProducers();
       answer.epochs = replica_.log->epochs();
-      if (replica_.log->is_compacted())  // also by an earlier policy
-        answer.view.tombstones_from = replica_.log->tombstones_complete_from();
+      if (replica_.log->compactor().is_compacted())  // also by an earlier policy
+        answer.view.tombstones_from = replica_.log->compactor().tombstones_complete_from();
     }
     replica_.Answer([reply = std::move(command.reply), answer = std::move(answer)]() mutable {
       reply(std::move(answer));

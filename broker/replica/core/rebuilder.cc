@@ -6,6 +6,18 @@
 
 namespace catamaran::broker {
 
+void Consent::Ask(ReplicaState& replica) {
+  last_asked_ = ++replica.last_session;
+  if (first_asked_ == 0) first_asked_ = last_asked_;
+  replica.SendToLeader(replica.partition.leader, RebuildRequest{last_asked_, replica.epoch()});
+}
+
+// Any answer in this epoch is valid: this replica hasn't followed since its first request.
+void Consent::Take(const ReplicaState& replica, BrokerId from, const RebuildAnswer& answer) {
+  if (!replica.following() || from != replica.partition.leader || last_asked_ == 0) return;
+  granted_ |= answer.session >= first_asked_ && answer.session <= last_asked_;
+}
+
 // Whether opening the log failed with a disk error. Such a log can't be repaired in place.
 bool Rebuilder::IsUnreadable() const {
   return replica_.phase == ReplicaPhase::kFailed &&
@@ -18,7 +30,7 @@ bool Rebuilder::MayOpenAgain() const {
   if (!IsUnreadable()) return false;
   if (replica_.leading() && OthersMayLead(replica_.partition) && !nobody_takes_over_) return false;
   return !replica_.following() || failed_openings_ < kFailedOpeningsMax ||
-         (consent_.granted && failed_openings_ == kFailedOpeningsMax);
+         (consent_.granted() && failed_openings_ == kFailedOpeningsMax);
 }
 
 bool Rebuilder::IsDamaged() const {
@@ -32,23 +44,11 @@ bool Rebuilder::IsDamaged() const {
 // The leader might be about to add this replica to the in-sync set, based on its earlier reports.
 // So the leader must discard those reports before the log is deleted.
 void Rebuilder::MaybeAskForRebuild() {
-  if (!IsDamaged() || consent_.granted) return;
-  consent_.last_asked = ++replica_.last_session;
-  if (consent_.first_asked == 0) consent_.first_asked = consent_.last_asked;
-  replica_.SendToLeader(replica_.partition.leader,
-                        RebuildRequest{consent_.last_asked, replica_.epoch()});
-}
-
-void Rebuilder::OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer) {
-  if (!replica_.following() || from != replica_.partition.leader) return;
-  if (consent_.last_asked == 0) return;
-  // Any answer in this epoch is valid: this replica hasn't followed since its first request.
-  consent_.granted = consent_.granted || (answer.session >= consent_.first_asked &&
-                                          answer.session <= consent_.last_asked);
+  if (IsDamaged() && !consent_.granted()) consent_.Ask(replica_);
 }
 
 bool Rebuilder::needs_rebuild() const {
-  return consent_.granted && IsDamaged() && !MayOpenAgain() && is_dispensable();
+  return consent_.granted() && IsDamaged() && !MayOpenAgain() && is_dispensable();
 }
 
 bool Rebuilder::is_dispensable() const {

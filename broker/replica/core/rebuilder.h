@@ -8,6 +8,20 @@
 
 namespace catamaran::broker {
 
+// A follower's request to give up batches, and whether this epoch's leader has granted it.
+class Consent {
+ public:
+  void Ask(ReplicaState& replica);
+  void Take(const ReplicaState& replica, BrokerId from, const RebuildAnswer& answer);
+  bool granted() const { return granted_; }
+  bool Awaits(uint64_t request) const { return !granted_ && request == last_asked_; }
+
+ private:
+  uint64_t first_asked_ = 0;  // the numbers of the first and the last RebuildRequest; 0: none
+  uint64_t last_asked_ = 0;
+  bool granted_ = false;
+};
+
 class Rebuilder {
  public:
   explicit Rebuilder(ReplicaState& replica) : replica_(replica) {}
@@ -21,10 +35,10 @@ class Rebuilder {
   void OnProposalRefused() { nobody_takes_over_ = IsUnreadable(); }
   void OnNewEpoch() { consent_ = {}; }
   void MaybeAskForRebuild();  // while another replica leads
-  void OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer);
-  bool Awaits(uint64_t request) const {
-    return !consent_.granted && request == consent_.last_asked;
+  void OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer) {
+    consent_.Take(replica_, from, answer);
   }
+  bool Awaits(uint64_t request) const { return consent_.Awaits(request); }
   void OnLogKept() { consent_ = {}; }
 
   bool MayOpenAgain() const;
@@ -32,13 +46,6 @@ class Rebuilder {
   bool is_dispensable() const;  // the same
 
  private:
-  // Of this epoch's leader.
-  struct Consent {
-    uint64_t first_asked = 0;  // the numbers of the first and the last RebuildRequest; 0: none
-    uint64_t last_asked = 0;
-    bool granted = false;
-  };
-
   bool IsUnreadable() const;
   bool IsDamaged() const;
 

@@ -58,7 +58,7 @@ void ReplicaCore::ListOffset(OffsetCommand command) {
       return replica.Refuse(command,
                             replica.refusal.ok() ? replica.NotLeading() : replica.WhyRefused());
     }
-    OffsetAnswer answer{.view = view(), .producers = replica.log->DescribeProducers()};
+    OffsetAnswer answer{.view = view(), .producers = replica.log->producers().DescribeProducers()};
     return replica.Answer([reply = std::move(command.reply), answer = std::move(answer)]() mutable {
       reply(std::move(answer));
     });
@@ -139,7 +139,7 @@ void ReplicaCore::OnLogDigest(BrokerId from, const LogDigest& digest) {
 }
 
 void ReplicaCore::OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer) {
-  parts_->filler.OnRebuildAnswer(from, answer);  // it has a timer
+  parts_->ForEachRepair([&](Repair& each) { each.OnRebuildAnswer(from, answer); });  // has a timer
   parts_->rebuilder.OnRebuildAnswer(from, answer);
 }
 
@@ -147,14 +147,13 @@ void ReplicaCore::OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer) {
 
 void ReplicaCore::OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request,
                                  const Times& now) {
-  parts_->At(now)->scrubber.OnBatchRequest(from, is_follower, request);
+  parts_->At(now)->giver.OnBatchRequest(from, is_follower, request);
 }
 
 void ReplicaCore::OnBatchAnswer(BrokerId from, BatchAnswer answer, const Times& now) {
   const auto event = parts_->At(now);
   if (!event->replica.serving()) return;
-  event->filler.OnAnswer(from, answer);
-  event->scrubber.OnBatchAnswer(from, std::move(answer));
+  event->ForEachRepair([&](Repair& each) { each.OnAnswer(from, answer); });
 }
 
 void ReplicaCore::OnSessionEnd(BrokerId from, bool is_follower, uint64_t session,
@@ -275,7 +274,7 @@ bool ReplicaCore::Verify(Offset from, Offset to, bool skips, const Times& now) {
   ReplicaState& replica = event->replica;
   if (!replica.serving() || replica.maintaining()) return false;
   std::optional<storage::MaintenanceJob> job =
-      replica.log->TakeScrub(from, to, kScrubStepBytes, /*digest=*/0, skips);
+      replica.log->damage().TakeScrub(from, to, kScrubStepBytes, /*digest=*/0, skips);
   if (!job.has_value()) return false;
   replica.StartJob(JobKind::kVerify, *std::move(job));
   return true;
@@ -320,6 +319,7 @@ ReplicaOutput ReplicaCore::TakeOutput() {
 
 bool ReplicaCore::has_output() const { return parts_->replica.output != nullptr; }
 bool ReplicaCore::leading() const { return parts_->replica.leading(); }
+bool ReplicaCore::is_replicated() const { return parts_->replica.is_replicated(); }
 const InSync& ReplicaCore::in_sync() const { return InSyncOf(parts_->role); }
 bool ReplicaCore::needs_rebuild() const { return parts_->rebuilder.needs_rebuild(); }
 bool ReplicaCore::might_be_last_copy() const { return parts_->replica.might_be_last_copy; }
@@ -327,7 +327,7 @@ bool ReplicaCore::truncating() const { return parts_->replica.truncating(); }
 bool ReplicaCore::is_rival() const { return parts_->replica.is_rival; }
 bool ReplicaCore::is_dispensable() const { return parts_->rebuilder.is_dispensable(); }
 bool ReplicaCore::maintaining() const { return parts_->replica.maintaining(); }
-bool ReplicaCore::repairing() const { return parts_->scrubber.repairing(); }
+bool ReplicaCore::repairing() const { return parts_->scrubber.is_busy(); }
 bool ReplicaCore::copying() const { return parts_->follower() && parts_->follower()->copying(); }
 MonotonicTime ReplicaCore::next_deadline() const { return parts_->replica.next_deadline; }
 ReplicaPhase ReplicaCore::phase() const { return parts_->replica.phase; }
@@ -351,8 +351,8 @@ uint64_t ReplicaCore::follow_session() const {
 }
 
 std::optional<Unreadable> ReplicaCore::unreadable() const {
-  std::optional<Unreadable> hole = parts_->filler.unreadable();
-  return hole.has_value() ? hole : parts_->scrubber.unreadable();
+  std::optional<Unreadable> hole = parts_->holes.unreadable();
+  return hole.has_value() ? hole : parts_->scrubber.known().unreadable();
 }
 
 std::optional<metadata::ReportLogEndsCommand::Log> ReplicaCore::TakeReport(int64_t broker_epoch,

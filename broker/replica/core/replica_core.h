@@ -115,7 +115,7 @@ class ReplicaCore {
   Offset scrubbed_to() const;
   void ContinueScrubAt(Offset offset);
   // Starts a maintenance job that verifies about kScrubStepBytes of [from, to), apart from the
-  // rounds of Scrub(), and repairs nothing. PartitionLog::TakeScrub() explains `skips`. False: no
+  // rounds of Scrub(), and repairs nothing. LogDamage::TakeScrub() explains `skips`. False: no
   // job was started, since the log is busy, has failed, or doesn't have these offsets.
   bool Verify(Offset from, Offset to, bool skips, const Times& now);
   // Treats the batch at `at` as a read does that has found it damaged. Does nothing without a role.
@@ -135,6 +135,7 @@ class ReplicaCore {
   bool has_output() const;
 
   bool leading() const;
+  bool is_replicated() const;
   const InSync& in_sync() const;  // a follower's is empty
   // What the controller must hear about this log, if anything. A report that the metadata doesn't
   // show after a pause is returned again. `has_waited`: this broker has served for kAbsentAfter.

@@ -16,8 +16,8 @@ namespace catamaran::broker {
 void ReplicaParts::Advance() {
   const bool open = replica.serving() || replica.phase == ReplicaPhase::kClosing;
   if (!open || replica.truncating() || replica.job == JobKind::kClose) return;
-  if (replica.serving() && replica.has_holes() && !FillHoles()) return;
-  if (replica.serving() && replica.ends_at.has_value() && EndLogAtDamage()) return;
+  if (replica.serving() && replica.has_holes() && !replica.ends_at && !FillHoles()) return;
+  if (replica.serving() && replica.ends_at.has_value() && EndLog()) return;
   if (replica.serving() && HasToCut(replica) && RewindLog()) return;
   if (std::holds_alternative<Idle>(role) && replica.serving()) BeginRole();
   if (replica.truncating()) return;
@@ -36,40 +36,57 @@ void ReplicaParts::Advance() {
   scrubber.Advance();
 }
 
+// Ends the role. Returns whether nothing uses the log any more, so that it can be cut or reloaded.
+bool ReplicaParts::Quiesce() {
+  EndRoleForRepair();
+  return !replica.writing() && !replica.maintaining() && replica.reads_in_flight == 0 &&
+         replica.syncs_in_flight == 0;
+}
+
 // Returns false while no role can begin.
 bool ReplicaParts::FillHoles() {
-  const bool reloads = filler.Advance();
-  const bool steps_down = replica.must_be_compared && replica.log->health().ok();
-  if (reloads || steps_down) EndRoleForRepair();
-  if (!reloads) return true;
-  if (!filler.Finish() || replica.truncating()) return false;
+  if (!holes.Advance()) {
+    if (replica.must_be_compared && replica.log->health().ok()) EndRoleForRepair();
+    return true;
+  }
+  if (!Quiesce()) return false;
+  holes.Finish();
+  if (replica.truncating()) return false;
   OnLoaded();
   return true;
 }
 
-// The later batches are set aside, and the partition goes on in a new epoch. Returns true while
-// nothing else can go on. After a failure, the next scrub decides again.
-bool ReplicaParts::EndLogAtDamage() {
+// Carries out the ruling that the log ends. Returns true while nothing else can go on. After a
+// failure, the next repair decides again.
+bool ReplicaParts::EndLog() {
   storage::PartitionLog& log = *replica.log;
-  const auto [end, kept] = *replica.ends_at;
-  if (replica.now.mono < replica.keep_aside_again || replica.IsKnownCommitted(end)) {
+  const LogEnding end = *replica.ends_at;
+  if (!log.health().ok() || (end.sets_aside && replica.now.mono < replica.keep_aside_again) ||
+      (replica.leading() && replica.IsKnownCommitted(end.damaged))) {
     replica.ends_at.reset();
+    replica.WakeBy(replica.now.mono);
     return false;
   }
-  EndRoleForRepair();
-  if (replica.writing() || replica.maintaining()) return true;
-  if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
-  if (log.health().ok() && replica.kept_aside_from != end) {
-    replica.KeepAside(end);
+  if (!Quiesce()) return true;
+  if (end.sets_aside && replica.kept_aside_from != end.damaged) {
+    replica.KeepAside(end.damaged);
     return true;
   }
   replica.ends_at.reset();
-  if (!log.health().ok()) return false;
-  replica.must_be_compared = true;  // not earlier: a new epoch would cancel the cut
-  if (kept < end) replica.remembered = {replica.Committed(), replica.KnownLogStart()};
-  const storage::Cause cause = kept < end ? storage::Cause::kElsewhere : storage::Cause::kKeptAside;
+  // Not earlier, since a new epoch would cancel the cut. After an unclean election, a comparison
+  // would only wait for the same absent replicas again.
+  replica.must_be_compared |= replica.leading() && !(end.is_hole && replica.leads_uncleanly());
+  if (end.is_hole) {
+    holes.Reload(end.cut);
+    return true;
+  }
+  const bool takes_more = end.cut < end.damaged;  // other replicas have those batches
+  if (takes_more) replica.remembered = {replica.Committed(), replica.KnownLogStart()};
+  const storage::Cause cause = takes_more       ? storage::Cause::kElsewhere
+                               : end.sets_aside ? storage::Cause::kKeptAside
+                                                : storage::Cause::kReplaced;
   absl::StatusOr<storage::MaintenanceJob> job =
-      log.TruncateTo(kept, replica.now.wall, cause, /*is_loss=*/kept < end);
+      log.TruncateTo(end.cut, replica.now.wall, cause, /*is_loss=*/takes_more || end.sets_aside);
   if (job.ok()) replica.StartJob(JobKind::kTruncation, *std::move(job));
   return job.ok();
 }
@@ -80,9 +97,7 @@ bool ReplicaParts::RewindLog() {
   storage::PartitionLog& log = *replica.log;
   if (replica.has_holes() || !log.health().ok()) return false;
   if (replica.now.mono < replica.keep_aside_again) return false;
-  EndRoleForRepair();
-  if (replica.writing() || replica.maintaining()) return true;
-  if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
+  if (!Quiesce()) return true;
   const Offset end = replica.partition.feed->join.parted.end;
   if (log.log_start() < log.end() && replica.kept_aside_from != end) {
     replica.KeepAside(end);
@@ -105,20 +120,18 @@ bool ReplicaParts::ReloadIfFilesAreLost() {
       replica.now.mono < reload_again_) {
     return false;
   }
-  if (log.ServeDamaged()) {  // it was only given up
-    scrubber.NoteDamage();
+  if (log.damage().ServeDamaged()) {  // it was only given up
+    scrubber.known().Note();
     has_to_stay_ = false;
     return false;
   }
-  EndRoleForRepair();
-  if (replica.writing() || replica.maintaining()) return true;
-  if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
+  if (!Quiesce()) return true;
   reload_again_ = replica.now.mono + kRepairAgainAfter;
   has_to_stay_ = false;
   replica.remembered = {replica.Committed(), replica.KnownLogStart()};
   replica.high_watermark = log.log_start();      // the files can have other batches now
   replica.must_be_compared = replica.leading();  // followers can have batches that it has lost
-  replica.StartJob(JobKind::kTruncation, log.Reload(Offset(0), replica.now.wall));
+  replica.StartJob(JobKind::kTruncation, log.damage().Reload(Offset(0), replica.now.wall));
   return true;
 }
 
@@ -127,7 +140,7 @@ void ReplicaParts::OnLoaded() {
   // An unclean election or a rewind voids the remembered log start with its mark. The offsets below
   // it can have new records, so it must not pass to a later mark.
   if (!replica.IsCurrent(replica.remembered.end)) replica.remembered = {};
-  replica.remembered.end = std::max(replica.remembered.end, replica.log->once_committed());
+  replica.remembered.end = std::max(replica.remembered.end, replica.log->damage().once_committed());
   replica.RestoreHighWatermark();
   scrubber.TakeSuspect();
 }
@@ -142,12 +155,12 @@ bool ReplicaParts::WantsSync() const {
 
 void ReplicaParts::BeginRole() {
   has_to_stay_ = has_to_stay_ && replica.leading();
-  if (!filler.has_filled()) replica.RestoreHighWatermark();
+  if (!holes.has_filled()) replica.RestoreHighWatermark();
   if (replica.partition.leader == kNoBroker) {
     // This log was given up for the leader's. Now it might be the best one.
-    if (replica.log->ServeDamaged()) scrubber.SuspectAll();
+    if (replica.log->damage().ServeDamaged()) scrubber.SuspectAll();
   } else if (replica.leading()) {
-    filler.BeforeLeading();
+    holes.BeforeLeading();
     if (replica.log->health().ok() && reporter.MustStepDown()) return;
     if (!tier.JoinTier()) return;
     if (!HasToCut(replica)) replica.kept_aside_from.reset();  // it will lack what is committed now
@@ -184,8 +197,10 @@ void ReplicaParts::SetPartition(const metadata::PartitionState& state, std::stri
                 : NotLeadingError(replica.self, replica.name(), state, leader_address));
   }
   if (new_epoch) {
+    replica.must_be_compared = false;
+    replica.ends_at.reset();
     rebuilder.OnNewEpoch();
-    filler.OnNewEpoch();
+    holes.OnNewEpoch();
     reporter.OnNewEpoch();
     scrubber.OnNewEpoch();
   }
@@ -235,25 +250,27 @@ void ReplicaParts::OnMaintenanceDone(storage::MaintenanceJob job) {
   storage::PartitionLog& log = *replica.log;
   const JobKind kind = std::exchange(replica.job, JobKind::kNone);
   const Offset forgotten = job.compaction().forgotten_before;
-  const absl::Status status = kind == JobKind::kScrub ? scrubber.FinishJob(std::move(job))
+  const absl::Status status = kind == JobKind::kScrub ? scrubber.OnVerified(std::move(job))
                                                       : log.FinishMaintenance(std::move(job));
   if (kind == JobKind::kClose) {
     // Nothing more can be done about a failed close: the next start recovers as after a crash.
     might_lose_tail = !status.ok() || !log.health().ok();
     return replica.Become(ReplicaPhase::kClosed);
   }
-  if (kind == JobKind::kFill) return filler.OnFilled(status);
+  if (kind == JobKind::kFill) return holes.OnFilled(status);
+  if (kind == JobKind::kRepair && scrubber.repair() != nullptr)
+    scrubber.repair()->OnWritten(status);
   // Compaction or a truncation found damage and left it unchanged.
-  if (kind != JobKind::kScrub && ReasonOf(status) == Reason::kCorruptLog && log.health().ok() &&
+  if (!IsOfScrub(kind) && ReasonOf(status) == Reason::kCorruptLog && log.health().ok() &&
       !scrubber.TakeSuspect()) {
     kind == JobKind::kRoutine ? scrubber.OnCompactionFailed(status)
-                              : scrubber.GiveUpIfOthersHaveIt(status);
+                              : scrubber.known().GiveUpIfOthersHaveIt(status);
   }
   replica.high_watermark = std::clamp(replica.high_watermark, log.log_start(), log.end());
   if (kind == JobKind::kTruncation) {
     syncer.OnTruncated();
     scrubber.OnTruncated();
-    filler.OnReloaded(status);
+    holes.OnReloaded(status);
     // The partition has gone on without what was set aside.
     const Offset remembered = replica.remembered.end.end;
     if (status.ok() && replica.kept_aside_from.value_or(remembered) < remembered)
@@ -333,7 +350,7 @@ void ReplicaParts::Maintain() {
   if (replica.is_replica && (replica.is_replicated() || is_compared)) Open();
   if (!replica.serving() || !maintainer.HandleClockStep()) return;
   replica.log->SetAging(replica.now.may_age);
-  if (!replica.knows_partition()) return replica.log->StopCompaction();
+  if (!replica.knows_partition()) return replica.log->compactor().StopCompaction();
   if (Leader* leads = leader()) leads->ReconsiderInSync();
   if (replica.has_holes()) return;
   // An election has compared this log, or a leader has.
@@ -343,14 +360,14 @@ void ReplicaParts::Maintain() {
     const bool has_all_acknowledged = replica.config.log.keeps_behind_breaks &&
                                       replica.config.min_insync_replicas > 1 &&
                                       replica.partition.unclean_epoch == LeaderEpoch(0);
-    replica.log->ForgetCut(/*with_torn_end=*/has_all_acknowledged);
+    replica.log->damage().ForgetCut(/*with_torn_end=*/has_all_acknowledged);
     if (replica.log->health().ok() && !scrubber.suspects_damage()) {
       replica.has_made_way = replica.might_be_last_copy = replica.is_rival = false;
     }
   }
   tier.Report();
   maintainer.TakeTurn(
-      /*scrubbing=*/replica.job == JobKind::kScrub || replica.job == JobKind::kVerify);
+      /*scrubbing=*/IsOfScrub(replica.job) || replica.job == JobKind::kVerify);
 }
 
 // ---- opening ----
@@ -388,7 +405,7 @@ Idle::Requests ReplicaParts::OnOpened(absl::StatusOr<std::unique_ptr<storage::Pa
   replica.log->SetConfig(replica.config.log);  // it may have changed meanwhile
   replica.log->SetAging(replica.now.may_age);
   replica.high_watermark = replica.log->known_high_watermark();
-  if (replica.has_holes() && !replica.log->holes().front().might_be_end) {
+  if (replica.has_holes() && !replica.log->damage().holes().front().might_be_end) {
     ++replica.Out().damages_found;
   }
   OnLoaded();

@@ -10,7 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "broker/replica/core/hole_filler.h"
+#include "broker/replica/core/giver.h"
+#include "broker/replica/core/hole_walk.h"
 #include "broker/replica/core/maintainer.h"
 #include "broker/replica/core/readers.h"
 #include "broker/replica/core/rebuilder.h"
@@ -49,6 +50,13 @@ struct ReplicaParts {
   Follower* follower_of(BrokerId peer) {
     return peer == replica.partition.leader ? follower() : nullptr;
   }
+  // Calls `visit` with the repair of a hole and with that of the scrub, if they exist.
+  template <class Visit>
+  void ForEachRepair(const Visit& visit) {
+    for (Repair* repair : {holes.repair(), scrubber.repair()}) {
+      if (repair != nullptr) visit(*repair);
+    }
+  }
   // The leader for a request. Null: the request was rejected, or waits until the log is open.
   template <class Command>
   Leader* Admit(Command& command) {
@@ -86,7 +94,8 @@ struct ReplicaParts {
   Scrubber scrubber{replica, role};
   Readers readers{replica, role, scrubber};
   Rebuilder rebuilder{replica};
-  HoleFiller filler{replica};
+  HoleWalk holes{replica, role, scrubber.known()};
+  Giver giver{replica, role, scrubber};
   Reporter reporter{replica, role, scrubber};
   TierLink tier{replica, role, scrubber, syncer};
   int64_t produced_records = 0;  // that this replica has appended as the leader
@@ -95,8 +104,9 @@ struct ReplicaParts {
 
  private:
   void Advance();
+  bool Quiesce();
   bool FillHoles();
-  bool EndLogAtDamage();
+  bool EndLog();
   bool RewindLog();
   bool ReloadIfFilesAreLost();
   void OnLoaded();

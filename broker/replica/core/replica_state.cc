@@ -25,11 +25,6 @@ constexpr bool kTransitions[6][6] = {
 // How soon a reader retries after it hit damage.
 constexpr int64_t kRepairRetryMs = 100;
 
-// Otherwise the batches before the hole might be from an older copy, and replaced since.
-bool HasCertainEpochs(const storage::PartitionLog& log, const storage::LogHole& hole) {
-  return hole.is_named || log.EpochAt(hole.from - 1) == hole.next.epoch;
-}
-
 }  // namespace
 
 std::string_view ReplicaPhaseName(ReplicaPhase phase) {
@@ -75,9 +70,10 @@ bool ReplicaState::IsCurrent(const LogMark& mark) const {
 
 Offset ReplicaState::DeletedBefore() const {
   const LogMark& mark = remembered.end;
-  const bool is_in_hole = absl::c_any_of(log->holes(), [&mark](const storage::LogHole& hole) {
-    return mark.end > hole.from && mark.end <= hole.to;
-  });
+  const bool is_in_hole =
+      absl::c_any_of(log->damage().holes(), [&mark](const storage::LogHole& hole) {
+        return mark.end > hole.from && mark.end <= hole.to;
+      });
   const bool holds = IsCurrent(mark) && (log->Has(mark) || is_in_hole);
   return std::max(partition.log_start, holds ? remembered.log_start : Offset(0));
 }
@@ -88,12 +84,13 @@ Offset ReplicaState::KnownLogStart() const {
 
 void ReplicaState::RestoreHighWatermark() {
   for (const LogMark& mark : {Committed(), partition.committed}) {
-    const bool is_behind_hole = has_holes() && mark.end > log->holes().front().from;
-    if (!log->Has(mark) || (is_behind_hole && !HasCertainEpochs(*log, log->holes().front())))
-      continue;
+    // The batches before a hole with unknown epochs might be an older copy's, and replaced since.
+    const bool is_behind_unnamed = has_holes() && mark.end > log->damage().holes().front().from &&
+                                   !log->damage().holes().front().is_named;
+    if (!log->Has(mark) || is_behind_unnamed) continue;
     high_watermark = std::max(high_watermark, mark.end);
   }
-  if (has_holes()) high_watermark = std::min(high_watermark, log->holes().front().from);
+  if (has_holes()) high_watermark = std::min(high_watermark, log->damage().holes().front().from);
   high_watermark = std::clamp(high_watermark, log->log_start(), log->end());
 }
 
@@ -188,6 +185,13 @@ absl::Status ReplicaState::RetryLater(std::string_view what) const {
                    absl::StrCat("A damaged place of ", name(), " ", std::string(what),
                                 ". Retry after a short pause."),
                    {{"partition", name()}, {"retry_delay_ms", absl::StrCat(kRepairRetryMs)}});
+}
+
+absl::Status ReplicaState::DamageAt(Offset offset) const {
+  return MakeError(Reason::kCorruptLog,
+                   absl::StrCat("The log in ", name(), " is damaged at offset ", offset.value(),
+                                ". The replica has to be copied again from another replica."),
+                   {{"directory", name()}});
 }
 
 // If a corrupt log can't be opened and another replica has the records, the client can retry.

@@ -34,16 +34,21 @@ enum class JobKind : uint8_t {
   kDeletion,  // moves the log start
   kScrub,
   kVerify,      // a step of ReplicaCore::Verify(), whose result only the driver uses
+  kRepair,      // of damage that the scrub has found
   kFill,        // of a hole
   kKeepAside,   // copies what is truncated next
   kTruncation,  // or a reload: nothing else touches the log meanwhile
   kClose,
 };
 
-// A leader's log has a damaged batch that no other log has ever had, so it must end there.
-struct DeadEnd {
-  Offset offset{0};
-  Offset kept{0};  // less than that if nothing can be repaired: others have those batches
+inline bool IsOfScrub(JobKind kind) { return kind == JobKind::kScrub || kind == JobKind::kRepair; }
+
+// Where a log has to end, by a ruling (ruling.h).
+struct LogEnding {
+  Offset damaged{0};
+  Offset cut{0};  // less than that if the damage begins among deleted records
+  bool sets_aside = false;
+  bool is_hole = false;
 };
 
 struct ReplicaState {
@@ -64,17 +69,16 @@ struct ReplicaState {
   bool truncating() const { return job == JobKind::kTruncation; }
   // Only with a log. It never falls, unless the high watermark does.
   Offset last_stable() const { return log->LastStable(high_watermark).offset; }
-  bool has_holes() const { return log != nullptr && !log->holes().empty(); }
+  bool has_holes() const { return log != nullptr && !log->damage().holes().empty(); }
   // The latest place that this broker knows to be committed and durable, whether its log has it or
   // not. It knows of none from before an unclean election.
   LogMark Committed() const;
-  bool IsKnownCommitted(Offset offset) const {
-    return offset < std::max({high_watermark, Committed().end, partition.committed.end});
+  Offset KnownCommittedEnd() const {
+    return std::max({high_watermark, Committed().end, partition.committed.end});
   }
-  // Deleted records were committed, but the rest of their hole can still be a torn end.
-  bool MightEndAt(const storage::LogHole& hole) const {
-    return hole.might_be_end && !IsKnownCommitted(std::max(hole.from, log->log_start()));
-  }
+  bool IsKnownCommitted(Offset offset) const { return offset < KnownCommittedEnd(); }
+  // Each replica compacts its own log, so they differ. They still do after the policy changes.
+  bool is_compacted() const { return config.log.compact || log->compactor().is_compacted(); }
   // The log start offset, also if the log has lost a deletion. At most the high watermark.
   Offset KnownLogStart() const;
   // The log start offset for clients, if the disk has the records from `local` on.
@@ -106,7 +110,16 @@ struct ReplicaState {
   void StartWrite(WriteKind kind, storage::WriteJob work);
   void StartJob(JobKind kind, storage::MaintenanceJob work);
   void KeepAside(Offset from);  // starts that job
-  void EndRead();               // one of `reads_in_flight`
+  // Runs `read` on the read lane, and passes its result to `then` if the log is still served.
+  template <class Read, class Then>
+  void StartRead(Read read, Then then) {
+    auto result = std::make_shared<decltype(read())>();
+    ++reads_in_flight;
+    Out().read_tasks.push_back(
+        {[result, read = std::move(read)]() mutable { *result = read(); },
+         [result, then = std::move(then)](const Times&) mutable { then(std::move(*result)); }});
+  }
+  void EndRead();  // one of `reads_in_flight`
   void WakeBy(MonotonicTime deadline) { next_deadline = std::min(next_deadline, deadline); }
 
   // ---- errors ----
@@ -115,6 +128,7 @@ struct ReplicaState {
   absl::Status NotLeading() const;
   absl::Status Overloaded(std::string_view what, size_t limit) const;
   absl::Status RetryLater(std::string_view what) const;  // because of damage
+  absl::Status DamageAt(Offset offset) const;            // why the log is given up
   absl::Status WhyRefused() const;                       // `refusal`, for a client
 
   const BrokerId self;
@@ -138,10 +152,10 @@ struct ReplicaState {
   storage::CommittedMark remembered;  // from before the log was opened
   std::optional<Offset> kept_aside_from;  // until the log is truncated
   MonotonicTime keep_aside_again = {};    // after a failure
-  std::optional<DeadEnd> ends_at;
+  std::optional<LogEnding> ends_at;
   bool might_be_last_copy = false;  // of some records, although the log was given up
   bool is_rival = false;            // see ReplicaCore
-  std::optional<Offset> disputed;   // a leader had to guess which batch belongs there
+  std::optional<Offset> disputed;   // a leader couldn't tell which batch belongs there
   bool has_made_way = false;        // see metadata::LogEnd
   bool must_be_compared = false;  // this leader was elected for batches that it can't keep or fill
 

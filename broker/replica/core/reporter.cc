@@ -11,14 +11,6 @@
 namespace catamaran::broker {
 namespace {
 
-// An epoch that seems to end within a hole without a history can end anywhere in it.
-Offset CertainEpochEnd(const storage::PartitionLog& log, Offset end) {
-  for (const storage::LogHole& hole : log.holes()) {
-    if (!hole.is_named && end > hole.from && end <= hole.to) return hole.from;
-  }
-  return end;
-}
-
 // What is in the bucket was committed, too.
 LogMark CommittedWithTier(const ReplicaState& replica) {
   const metadata::TierRef& tier = replica.partition.tier;
@@ -28,22 +20,14 @@ LogMark CommittedWithTier(const ReplicaState& replica) {
 
 }  // namespace
 
-// A batch behind a break that might be the log's end can be a record's value, with any epoch. So a
-// replica that isn't a candidate bids with such batches only if the candidates can take over again.
+// A conversion can have sealed a batch with a damaged epoch, and such a log can't lead. If it lacks
+// committed records before that batch, nobody has to wait for it.
 Offset Reporter::CertainEnd() const {
-  const storage::PartitionLog& log = *replica_.log;
   const metadata::PartitionState& state = replica_.partition;
-  const bool bids = replica_.leading() || replica_.config.min_insync_replicas > 1 ||
-                    metadata::Holds(state.eligible_leader_replicas, replica_.self);
-  if (bids && log.last_epoch() <= state.leader_epoch) return log.end();
-  for (const storage::LogHole& hole : log.holes()) {
-    if (replica_.MightEndAt(hole)) {
-      return std::max(hole.from, log.log_start());
-    }
-  }
-  // A log with a wrong epoch can't lead. If it lacks committed records, nobody has to wait for it.
-  const Offset valid = log.EndOfEpoch(state.leader_epoch).start_offset;
-  return valid < state.committed.end && !replica_.leading() ? valid : log.end();
+  const Offset end = replica_.log->end();
+  if (replica_.log->last_epoch() <= state.leader_epoch || replica_.leading()) return end;
+  const Offset valid = replica_.log->EndOfEpoch(state.leader_epoch).start_offset;
+  return valid < state.committed.end ? valid : end;
 }
 
 metadata::LogEnd Reporter::Describe() const {
@@ -56,12 +40,11 @@ metadata::LogEnd Reporter::Describe() const {
   }
   const size_t first = epochs.size() - std::min(epochs.size(), metadata::kEarlierMarksMax);
   for (size_t i = first; i < epochs.size(); ++i) {
-    end.earlier.push_back({i == first ? kNoLeaderEpoch : epochs[i - 1].epoch,
-                           CertainEpochEnd(log, epochs[i].start_offset)});
+    end.earlier.push_back(
+        {i == first ? kNoLeaderEpoch : epochs[i - 1].epoch, epochs[i].start_offset});
   }
-  end.is_cut = log.is_cut();
-  end.is_damaged =
-      scrubber_.suspects_damage() || (replica_.has_holes() && log.holes().front().from < end.end);
+  end.is_cut = log.damage().is_cut();
+  end.is_damaged = scrubber_.suspects_damage() || replica_.has_holes();
   return end;
 }
 

@@ -1,4 +1,4 @@
-// The pace of the scrub (scrubber.h), and what it reports.
+// The pace of the scrub (scrubber.h) and of repairs (repair.h), and what they report.
 #pragma once
 
 #include <chrono>
@@ -16,10 +16,11 @@ namespace catamaran::broker {
 inline constexpr size_t kScrubStepBytes = 1 << 20;
 // Bytes requested from another replica at a time. A larger batch is sent alone.
 inline constexpr size_t kRepairBytes = 256 << 10;
-// The interval and the number of repair requests. After the last one, the damage stays until the
-// next round of the scrub, or until a read hits it.
 inline constexpr Duration kRepairAgainAfter = std::chrono::seconds(1);
-inline constexpr int kRepairAttemptsMax = 10;
+// Both count from the last bytes that a replica has sent. After the second, the damage stays until
+// the next round of the scrub, or until a read hits it.
+inline constexpr Duration kSilentReplicaIsAbsentAfter = std::chrono::milliseconds(1'500);
+inline constexpr Duration kRepairPatience = std::chrono::seconds(7);
 // A repair goes on behind so many batches that are damaged on other replicas, too. A read of a
 // later one starts a repair of its own.
 inline constexpr int kLostPlacesMax = 16;

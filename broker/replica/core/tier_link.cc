@@ -116,7 +116,8 @@ void TierLink::Describe(const Leader& leader, LedLog* report) {
       decided > tier.end() && config.uploads && !MightBeRewound(replica_) &&
       (ready >= config.object_bytes || report->lag >= config.upload_after ||
        (report->expired_locally > tier.end() && report->lag >= kUploadAfterMin));
-  if (const auto unreadable = scrubber_.unreadable()) report->unreadable = unreadable->range;
+  if (const auto unreadable = scrubber_.known().unreadable())
+    report->unreadable = unreadable->range;
 
   // After a power failure, the log must still reach the tier's end.
   const bool has_just_synced = std::exchange(awaited_sync_, std::nullopt).has_value();

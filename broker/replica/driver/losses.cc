@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "storage/log/partition_log.h"
 
 namespace catamaran::broker {
@@ -18,6 +19,13 @@ bool IsNeedless(const Losses::Kept& kept) {
 Losses::View Losses::view() const {
   MutexLock lock(&mu_);
   return view_;
+}
+
+bool Losses::has_missing() const {
+  MutexLock lock(&mu_);
+  return view_.has_metadata_aside || absl::c_any_of(view_.aside, [](const auto& each) {
+           return each.second.might_be_missing();
+         });
 }
 
 void Losses::SetUnreadable(TopicPartitionId partition, const std::optional<Unreadable>& what) {
@@ -44,16 +52,18 @@ void Losses::LookAtAside(FileSystem& fs) {
   for (const storage::AsideLog& log : aside->logs) view_.aside.insert({log.partition, {log, {}}});
 }
 
-void Losses::Compare(const storage::PartitionLog& log) {
+void Losses::Compare(const storage::PartitionLog& log, bool is_replicated) {
   if (!has_aside_) return;
   MutexLock lock(&mu_);
   for (auto [it, end] = view_.aside.equal_range(log.identity().partition); it != end; ++it) {
     Kept& kept = it->second;
-    if (kept.missing_from.has_value()) continue;
+    const bool can_tell = kept.log.damage.ok() || (kept.log.is_rejected && is_replicated);
+    if (kept.missing_from.has_value() || !can_tell) continue;
     kept.missing_from = storage::FirstMissing(kept.log, log);
     // Logs that share a record share all before it, unless their metadata had other epochs.
     const bool has_last = kept.missing_from == kept.log.end && log.log_start() < kept.log.end;
-    if (has_last && !view_.has_metadata_aside && log.holes().empty()) kept.log.start = kept.log.end;
+    if (has_last && !view_.has_metadata_aside && log.damage().holes().empty())
+      kept.log.start = kept.log.end;
   }
 }
 

@@ -21,6 +21,11 @@ class Losses {
     storage::AsideLog log;
     // From here on, the partition lacks the log's records. None: they weren't compared yet.
     std::optional<Offset> missing_from;
+
+    // False only if a whole log of the partition was found to lack none. Bytes that a start has
+    // rejected have no offsets to compare, but the other replicas have had all that was
+    // acknowledged.
+    bool might_be_missing() const { return !missing_from.has_value() || *missing_from < log.end; }
   };
   struct View {
     std::map<TopicPartitionId, Unreadable> unreadable;
@@ -32,12 +37,13 @@ class Losses {
   void SetUnreadable(TopicPartitionId partition, const std::optional<Unreadable>& what);
 
   bool has_aside() const { return has_aside_; }
+  bool has_missing() const;  // something aside that the cluster might lack
   // More was set aside. Also true at first.
   void NoteAside() { is_stale_ = true; }
   // Blocking; one call at a time. Reads what is aside, if that has changed or was confirmed.
   void LookAtAside(FileSystem& fs);
   // `log` has all that the partition has committed.
-  void Compare(const storage::PartitionLog& log);
+  void Compare(const storage::PartitionLog& log, bool is_replicated);
 
  private:
   std::atomic<bool> is_stale_{true};

@@ -121,7 +121,7 @@ void ReplicaShard::CountLevels(Replica& replica) {
                             (now ? 1 : 0) - (replica.unreadable ? 1 : 0));
     replica.unreadable = std::move(now);
   }
-  if (core.log() != nullptr && core.log()->has_open_transactions()) {
+  if (core.log() != nullptr && core.log()->producers().has_open_transactions()) {
     with_transactions_.insert(core.identity().partition);
   }
   if (closed) CountSizes(replica);

@@ -38,7 +38,7 @@ struct ReplicaManager::SpaceWatch : std::enable_shared_from_this<SpaceWatch> {
 
   void OnChecked(const absl::StatusOr<FreeSpace>& space) {
     if (stopped) return;
-    const int64_t aside = losses->has_aside() ? 1 : 0;
+    const int64_t aside = losses->has_missing() ? 1 : 0;
     seams.counters->Change(Gauge::kDataAside, aside - std::exchange(counted_aside, aside));
     if (space.ok()) {
       budget->Refill(*space);

@@ -78,7 +78,7 @@ bool ReplicaShard::TakeReserve(TopicPartitionId partition, std::string_view batc
   if (space_->TakeWithReserve(size, 2)) return true;
   const auto it = replicas_.find(partition);
   const storage::PartitionLog* log = it != replicas_.end() ? it->second->core.log() : nullptr;
-  return log != nullptr && log->HasOpenTransaction(marker->producer.id);
+  return log != nullptr && log->producers().HasOpenTransaction(marker->producer.id);
 }
 
 void ReplicaShard::Produce(TopicPartitionId partition, ProduceCommand command) {
@@ -183,10 +183,10 @@ void ReplicaShard::ListOpenTransactions(
       const auto it = self->replicas_.find(partition);
       if (it == self->replicas_.end()) return true;
       const ReplicaCore& core = it->second->core;
-      if (core.log() == nullptr || !core.log()->has_open_transactions()) return true;
+      if (core.log() == nullptr || !core.log()->producers().has_open_transactions()) return true;
       // A mirror's transactions have their coordinators at the source.
       if (!core.leading() || core.config().follows_mirror) return false;
-      for (const storage::OpenTransaction& open : core.log()->OpenTransactions()) {
+      for (const storage::OpenTransaction& open : core.log()->producers().OpenTransactions()) {
         led.push_back({partition, core.view().leader_epoch, open});
       }
       return false;
@@ -269,6 +269,7 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic, PartitionIndex p
   config.replica_lag_max = replica_lag_max_;
   config.was_async = topic.topic->was_async;
   config.throttle = throttle_;
+  config.arrivals = arrivals_;
   if (seams_.tier != nullptr) seams_.tier->Complete(&config.tier);
   const metadata::ImageRef image = seams_.metadata->image();
   config.log.keeps_behind_breaks = !topic.topic->was_async && state.replicas.size() > 1;
@@ -468,7 +469,8 @@ void ReplicaShard::Maintain(const ReplicaRef& replica, const Times& now) {
   Drain(replica);
   CountSizes(*replica);
   // A log with damage might lack what it seems to have.
-  if (was_idle && !replica->core.suspects_damage()) losses_->Compare(*replica->core.log());
+  if (was_idle && !replica->core.suspects_damage())
+    losses_->Compare(*replica->core.log(), replica->core.is_replicated());
   // Records that wait for compaction count for its lag in every round.
   if (was_idle && replica->core.is_idle() && replica->dirty_bytes == 0) maintenance_.Rest(*replica);
 }

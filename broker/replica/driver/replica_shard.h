@@ -98,6 +98,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
 
   // Messages from other brokers' replicas (PeerSink), for partitions that this shard owns.
   void OnPeerMessages(PeerOrigin from, std::vector<PeerMessage> messages) override;
+  void OnPeerSending(BrokerId peer) override { (*arrivals_)[peer] = seams_.clock->Now(); }
   void OnPeerReady(PeerOrigin leader) override;
   void OnPeerLost(PeerOrigin peer) override;
 
@@ -191,6 +192,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // Its waiting tasks must not own this shard.
   const std::shared_ptr<storage::DiskScheduler> disk_;
   const std::shared_ptr<CopyThrottle> throttle_;
+  const std::shared_ptr<Arrivals> arrivals_ = std::make_shared<Arrivals>();
   const std::shared_ptr<storage::CachePool> tail_cache_;  // can be null
   const Duration replica_lag_max_;
 

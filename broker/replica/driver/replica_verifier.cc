@@ -44,8 +44,8 @@ std::optional<VerifyStep> FindVerifyObstacle(const ReplicaCore& core, ReplicaChe
   if (core.maintaining()) {
     return NoteProblem(VerifyStep::kWaits, check, "The log is busy with other work on the disk.");
   }
-  if (core.log()->holes().empty()) return std::nullopt;
-  const storage::LogHole& hole = core.log()->holes().front();
+  if (core.log()->damage().holes().empty()) return std::nullopt;
+  const storage::LogHole& hole = core.log()->damage().holes().front();
   return NoteProblem(if_damaged, check,
                      Cat("The log lacks the offsets ", hole.from.value(), " to ",
                          hole.to.value() - 1, ", and waits for another replica that has them."));

@@ -110,7 +110,7 @@ const char* MessageWithoutNames(HealthKind kind) {
   if (kind == HealthKind::kMirrorBehind) return "Some mirrors or restores are behind.";
   if (kind == HealthKind::kMirrorDiffers) return "Some mirrors differ from their sources.";
   if (kind != HealthKind::kCommittedDataMissing) return nullptr;
-  return "A broker has set aside committed data that the cluster lacks.";
+  return "A broker has set data aside.";
 }
 
 // Counts stay as they are. Names of queues are no secret: the caller can list them all.

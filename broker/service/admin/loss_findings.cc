@@ -167,10 +167,12 @@ void AddMissing(const Losses::View& losses, const metadata::MetadataImage& image
                 StorageTrouble* trouble) {
   if (!losses.has_metadata_aside && losses.aside.empty()) return;
   std::vector<std::pair<bool, std::string>> missing;  // users' topics first
+  bool is_critical = losses.has_metadata_aside;
   for (const auto& [id, kept] : losses.aside) {
     const storage::AsideLog& log = kept.log;
     const metadata::TopicRef topic = image.FindTopic(id.topic);
     const Offset from = kept.missing_from.value_or(log.start);
+    is_critical |= kept.might_be_missing();
     if (log.damage.ok() && from >= log.end) continue;
     std::string text = log.damage.ok() ? OffsetsOf(log.name, from, log.end) : log.name;
     if (topic == nullptr) {
@@ -189,6 +191,17 @@ void AddMissing(const Losses::View& losses, const metadata::MetadataImage& image
   for (auto& [internal, text] : missing) items.push_back(std::move(text));
   if (items.empty()) items.push_back("records that the partitions have deleted since");
   HealthFinding& finding = trouble->losses[HealthKind::kCommittedDataMissing][self];
+  finding.count = std::ssize(missing);
+  if (!is_critical) {
+    finding.severity = HealthSeverity::kWarning;
+    finding.message = Cat("Broker ", self.value(), " has set aside ", Enumerated(items),
+                          ". The partitions lack no record that is known to be committed.");
+    finding.action =
+        "This broker's files were damaged, so check its disk. On its machine, 'catamarand aside "
+        "list DATA_DIRECTORY' shows what was kept, and 'catamarand inspect-log' reads it. Then run "
+        "'catamarand aside confirm DATA_DIRECTORY'.";
+    return;
+  }
   finding.message =
       Cat("Broker ", self.value(),
           " has set aside committed data that the cluster lacks: ", Enumerated(items), ".");
@@ -201,7 +214,6 @@ void AddMissing(const Losses::View& losses, const metadata::MetadataImage& image
       "newer values. "
       "Then confirm the loss with 'catamarand aside confirm "
       "DATA_DIRECTORY'.";
-  finding.count = std::ssize(missing);
 }
 
 }  // namespace

@@ -25,11 +25,18 @@ class AsideLossesTest : public ::testing::Test {
     ASSERT_TRUE(h_.Sync().ok());
   }
   void DeleteBefore(int64_t offset) { ASSERT_TRUE(h_.DeleteRecords(Offset(offset)).ok()); }
+  bool IsMissing(bool is_replicated = true) {
+    Losses losses;
+    losses.LookAtAside(disk_);
+    EXPECT_TRUE(losses.has_missing()) << "nothing was compared yet";
+    losses.Compare(h_.log(), is_replicated);
+    return losses.has_missing();
+  }
   bool StaysAside() {
     Losses losses;
     losses.LookAtAside(disk_);
     EXPECT_TRUE(losses.has_aside());
-    losses.Compare(h_.log());
+    losses.Compare(h_.log(), /*is_replicated=*/true);
     losses.LookAtAside(disk_);
     EXPECT_EQ(storage::ListAside(disk_)->logs.size(), losses.has_aside() ? 1u : 0u);
     return losses.has_aside();
@@ -55,6 +62,25 @@ TEST_F(AsideLossesTest, ItStaysIfNothingIsLeftToCompare) {
   Append(2);
   DeleteBefore(20);
   EXPECT_TRUE(StaysAside());
+}
+
+TEST_F(AsideLossesTest, RecordsThatThePartitionHasDeletedSinceAreNotMissing) {
+  Append(2);
+  EXPECT_TRUE(IsMissing());
+  DeleteBefore(20);
+  EXPECT_FALSE(IsMissing());
+}
+
+TEST_F(AsideLossesTest, BytesThatAStartHasRejectedAreMissingOnlyWithoutAnotherReplica) {
+  ASSERT_TRUE(storage::MarkAsRival(disk_, "aside/0/topic-3", storage::Rivalry::kOwnLog).ok());
+  EXPECT_FALSE(IsMissing());
+  EXPECT_TRUE(IsMissing(/*is_replicated=*/false));
+  EXPECT_TRUE(StaysAside());
+}
+
+TEST_F(AsideLossesTest, BatchesThatDifferFromTheLeadersMightBeMissing) {
+  ASSERT_TRUE(storage::MarkAsRival(disk_, "aside/0/topic-3", storage::Rivalry::kLeader).ok());
+  EXPECT_TRUE(IsMissing());
 }
 
 TEST_F(AsideLossesTest, ItStaysWithTheMetadataThatGaveItsEpochs) {

@@ -36,6 +36,7 @@ struct Replicas : PeerSink {
       }
     });
   }
+  void OnPeerSending(BrokerId peer) override { senders.insert(peer); }
   void OnPeerReady(PeerOrigin leader) override { Ask(leader.lane); }
   void OnPeerLost(PeerOrigin peer) override {
     ++losses;
@@ -61,6 +62,7 @@ struct Replicas : PeerSink {
   std::set<int32_t> sessions;
   std::map<TopicId, int> arrived;
   std::vector<std::pair<int32_t, bool>> order;  // each message's partition, and whether it's large
+  std::set<BrokerId> senders;                   // of large messages
   int losses = 0;
 };
 
@@ -272,6 +274,8 @@ TEST_F(HubPiecesTest, OnlyOtherPartitionsPassALargeBatch) {
   using Order = decltype(follower_.order);
   const Order passed = {{1, false}, {0, true}, {0, false}};
   EXPECT_EQ(follower_.order, passed);
+  EXPECT_TRUE(follower_.senders.contains(kLeader)) << "a repair would give up waiting";
+  EXPECT_TRUE(leader_.senders.empty()) << "a repair would wait while small messages arrive";
   EXPECT_EQ(leader_.losses + follower_.losses, 0);
 }
 

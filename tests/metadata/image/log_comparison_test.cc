@@ -146,11 +146,13 @@ TEST_F(LogComparisonTest, AnotherReplicaLeadsDespiteItsDamageUntilItHasMadeWay) 
   EXPECT_EQ(Leader(), 1) << "the elections never end";
 }
 
-TEST_F(LogComparisonTest, ADamagedLogDisplacesACandidateForGoodOnlyIfThatShowsASign) {
+TEST_F(LogComparisonTest, ADamagedLogDisplacesACleanCandidateForGoodOnlyIfNobodyIsAbsent) {
   state_.eligible_leader_replicas = {BrokerId(1)};
   Report(2, {});
   Report(3, {Mark(0, 30)}).is_damaged = true;
   LogEnd& candidate = Report(1, {Mark(0, 20)});
+  EXPECT_EQ(CompareLogs(brokers_, state_, /*candidates_stay=*/false).best, BrokerList{BrokerId(3)});
+  Absent(2);
   EXPECT_EQ(CompareLogs(brokers_, state_, /*candidates_stay=*/false).best, BrokerList{BrokerId(1)});
   candidate.is_cut = true;
   EXPECT_EQ(CompareLogs(brokers_, state_, /*candidates_stay=*/false).best, BrokerList{BrokerId(3)});

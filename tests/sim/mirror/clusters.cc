@@ -147,9 +147,11 @@ std::multimap<int64_t, std::string> SimCluster::ReadAside(const std::string& top
         auto job = log->PlanRead(at, 1, kept.end, /*lists_aborted=*/true);
         const absl::StatusOr<storage::ReadResult> read = job.ok() ? job->Run() : job.status();
         if (read.ok()) AddContent(*read, /*is_committed=*/true, &content);
-        at = read.ok()
-                 ? read->next_offset
-                 : log->PlanDamageSurvey(at)().value_or(storage::DamagedRange{at, kept.end}).to;
+        at = read.ok() ? read->next_offset
+                       : log->damage()
+                             .PlanDamageSurvey(at)()
+                             .value_or(storage::DamagedRange{at, kept.end})
+                             .to;
       }
       all.merge(content.visible);
     }

@@ -128,8 +128,9 @@ TEST_F(FollowingTest, BeginsWhereTheSourceDoes) {
   Purge(3);
   Follow();
   EXPECT_EQ(Copied(), "3d 4e");
-  target.Any()->replicas().shards()[0]->ForEachReplica(
-      [](const broker::ReplicaCore& core) { EXPECT_FALSE(core.log()->is_compacted()); });
+  target.Any()->replicas().shards()[0]->ForEachReplica([](const broker::ReplicaCore& core) {
+    EXPECT_FALSE(core.log()->compactor().is_compacted());
+  });
 }
 
 // Redpanda's 29861.

@@ -81,11 +81,11 @@ void CheckDestruction(World& world, int broker, const std::string& path, uint64_
   storage::SegmentCursor cursor(view, view.Begin(), view.bytes);
   for (Found step; (step = cursor.Next().value_or(Found::kEnd)) != Found::kEnd;) {
     if (step == Found::kDamage || cursor.next_place().position <= from) continue;
-    const BatchHeader& header = cursor.header();
+    const BatchHeader& header = cursor.batch().header();
     const auto batch = history.written().find({header.base_offset, header.leader_epoch});
     if (batch == history.written().end() || !history.IsCommitted(batch->second) ||
         header.next_offset() <= history.deletion_asked ||
-        Excuses(*cause, world, broker, path, cursor.bytes().substr(kBodyAt))) {
+        Excuses(*cause, world, broker, path, cursor.batch().bytes().substr(kBodyAt))) {
       continue;
     }
     return world.outcome.Fail(

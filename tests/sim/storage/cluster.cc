@@ -166,7 +166,7 @@ std::string Cluster::MakeBatch(const step::Write& write, const storage::Partitio
   }
   BatchBuilder builder({.transactional = write.content == Content::kTransactional});
   if (write.content == Content::kTransactional) {
-    const auto known = log.DescribeProducers();
+    const auto known = log.producers().DescribeProducers();
     builder.SetProducer(kProducer.id, kProducer.epoch,
                         Sequence(known.empty() ? 0 : known[0].last_sequence.value() + 1));
   }

@@ -58,7 +58,7 @@ void History::OnAppended(storage::PartitionLog& log, Offset from) {
 }
 
 void History::OnHighWatermark(const storage::PartitionLog& log, Offset high_watermark) {
-  if (high_watermark <= high_watermark_ || !log.holes().empty()) return;
+  if (high_watermark <= high_watermark_ || !log.damage().holes().empty()) return;
   for (auto it = written_.lower_bound({high_watermark_, kNoLeaderEpoch});
        it != written_.end() && it->first.first < high_watermark; ++it) {
     if (log.EpochAt(it->first.first) == it->first.second) Commit(it->first);

@@ -241,7 +241,8 @@ class Player {
     if (world_.options.beyond_limits || running.all()) return false;
     const bool is_exception = absl::c_any_of(
         copies_, [running](const Copies& each) { return each.MightResumeWithoutSign(running); });
-    if (is_exception) ++outcome().coverage["left out: an absence after a loss without a sign"];
+    if (is_exception)
+      ++outcome().coverage["left out: limit 1: an absence after a loss without a sign"];
     return is_exception;
   }
 
@@ -263,12 +264,15 @@ class Player {
     if (!absl::c_all_of(left, std::mem_fn(&Copies::HasIntactCopies))) return "the last intact copy";
     if (world_.options.beyond_limits) return nullptr;
     for (const Copies& copies : left) {
-      if (setting_.compacts && !copies.HasWholeCandidate()) return "the last whole compacted log";
-      if (copies.MightNotJoinEpochs()) return "the erased end of an epoch without a history";
+      if (setting_.compacts && !copies.HasWholeCandidate())
+        return "limit 3: the last whole compacted log";
+      if (copies.MightNotJoinEpochs())
+        return "limit 5: the erased end of an epoch without a history";
       if (copies.MightResumeWithoutSign(cluster_.running()))
-        return "a loss without a sign during an absence";
+        return "limit 1: a loss without a sign during an absence";
     }
-    if (MightAwaitLogThatDoesNotOpen(blow)) return "a sign of loss beside a log that doesn't open";
+    if (MightAwaitLogThatDoesNotOpen(blow))
+      return "limit 4: a sign of loss beside a log that doesn't open";
     return FindLimit(blow);
   }
 

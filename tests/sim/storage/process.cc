@@ -24,10 +24,10 @@ std::string DescribeLog(const storage::PartitionLog& log) {
   for (const storage::EpochStart& each : log.epochs()) {
     text += Cat(", epoch ", each.epoch.value(), " from ", each.start_offset.value());
   }
-  for (const storage::LogHole& hole : log.holes()) {
+  for (const storage::LogHole& hole : log.damage().holes()) {
     text += Cat(", hole ", hole.from.value(), " to ", hole.to.value());
   }
-  return Cat(text, log.is_cut() ? ", cut " : " ", log.health().message());
+  return Cat(text, log.damage().is_cut() ? ", cut " : " ", log.health().message());
 }
 
 std::string DescribeState(const metadata::PartitionState& state) {
@@ -405,9 +405,9 @@ std::vector<broker::Losses::Kept> Process::LookAtAside() {
   if (losses.has_aside() && !world_.was_harmed) {
     world_.outcome.Fail("records are set aside without any harm", Cat("broker ", id_));
   }
-  for (Replica& replica : replicas_) losses.Compare(*replica.core->log());
+  for (Replica& replica : replicas_) losses.Compare(*replica.core->log(), true);
   losses.LookAtAside(journal_);
-  for (Replica& replica : replicas_) losses.Compare(*replica.core->log());
+  for (Replica& replica : replicas_) losses.Compare(*replica.core->log(), true);
   std::vector<broker::Losses::Kept> all;
   for (const auto& [partition, kept] : losses.view().aside) all.push_back(kept);
   if (!all.empty()) storage::ConfirmAside(journal_).IgnoreError();

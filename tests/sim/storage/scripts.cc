@@ -101,6 +101,12 @@ class Scripts {
         {kWrite, kWrite, Kill(kBroker2), step::DeleteRecords{0, 75}, LosePower(kBroker0 | kBroker1),
          Hurt(0, ".log: missing"), Hurt(1, ".log: missing"), Hurt(0, "high-watermarks: missing"),
          Hurt(1, "high-watermarks: missing"), kStartAll});
+    // The only log with the last batch has a hole across its start. The other candidate has lost
+    // that batch without a sign.
+    Add("silent_loss_beside_hole_at_start",
+        {kWrite, kWrite, kWrite, LosePower(kBroker1), Hurt(2, ".log: cut, between batches", 0),
+         step::DeleteRecords{0, 67}, kWrite, LosePower(kBroker0 | kBroker2),
+         Hurt(0, ".log: cut, between batches", -1), kStartAll});
     // A hole begins among deleted records, and ends with an aborted transaction's only batch. The
     // leader keeps its log, since no other has the last batch.
     Add("aborted_batch_in_hole",

@@ -1,5 +1,5 @@
-// The limits that docs/concepts/damage.md states. A story leaves out the harms that are beyond
-// them.
+// The limits that docs/concepts/damage.md states, by their numbers there. A story leaves out the
+// harms that are beyond them.
 #pragma once
 
 #include "tests/sim/storage/harms.h"

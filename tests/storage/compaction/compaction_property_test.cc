@@ -166,7 +166,7 @@ class CompactionStory {
     // Now and then it's left half-done.
     for (int left = random_.OneIn(3) ? static_cast<int>(random_.Below(4)) : 1'000; left > 0;
          --left) {
-      auto job = h_.log().TakeCompaction(h_.now, bounds);
+      auto job = h_.log().compactor().TakeCompaction(h_.now, bounds);
       if (!job.has_value()) break;
       job->Run();
       const absl::Status status = h_.log().FinishMaintenance(*std::move(job));
@@ -236,7 +236,7 @@ class CompactionStory {
     const CompactionBounds bounds = RandomBounds();
     // From some step on.
     for (uint64_t left = random_.Below(6); left > 0; --left) {
-      auto job = h_.log().TakeCompaction(h_.now, bounds);
+      auto job = h_.log().compactor().TakeCompaction(h_.now, bounds);
       if (!job.has_value()) break;
       job->Run();
       ASSERT_TRUE(h_.log().FinishMaintenance(*std::move(job)).ok());
@@ -260,8 +260,10 @@ class CompactionStory {
     const absl::Status copied = batches->empty() ? absl::OkStatus() : copy.AppendCopies(*batches);
     ASSERT_TRUE(copied.ok()) << copied;
     EXPECT_EQ(copy.log().epochs(), h_.log().epochs());
-    EXPECT_EQ(copy.log().EncodeProducerState(), h_.log().EncodeProducerState());
-    EXPECT_GE(copy.log().tombstones_complete_from(), h_.log().tombstones_complete_from());
+    EXPECT_EQ(copy.log().producers().EncodeProducerState(),
+              h_.log().producers().EncodeProducerState());
+    EXPECT_GE(copy.log().compactor().tombstones_complete_from(),
+              h_.log().compactor().tombstones_complete_from());
   }
 
   Random random_;
@@ -329,7 +331,7 @@ void CrashEverywhere(SimCrash crash,
     LogHarness h(probe, ScriptConfig());
     CompactionModel model;
     ASSERT_TRUE(Script(probe, h, &model));
-    ASSERT_GT(h.log().tombstones_complete_from(), Offset(0)) << "no tombstone went";
+    ASSERT_GT(h.log().compactor().tombstones_complete_from(), Offset(0)) << "no tombstone went";
   }
   const uint64_t operations = probe.operation_count();
   ASSERT_GT(operations, 150u);
@@ -352,7 +354,7 @@ void CrashEverywhere(SimCrash crash,
       const absl::Status opened = after.Open();
       ASSERT_TRUE(opened.ok()) << opened;
       ASSERT_FALSE(HasAside(disk)) << "a crash needs no operator";
-      ASSERT_TRUE(after.log().holes().empty());
+      ASSERT_TRUE(after.log().damage().holes().empty());
       model.TruncateTo(after.log().end());
       model.untouched_from = after.log().end();
       model.Check(after);

@@ -85,7 +85,7 @@ TEST_F(CompactionTest, KeepsTheLastValueOfEachKeyWhereItIs) {
   EXPECT_EQ(OffsetsOf("b2"), std::vector<int64_t>{59});
   EXPECT_LT(h_.log().stats().size_bytes, bytes);
   EXPECT_EQ(h_.log().stats().dirty_bytes, 0);
-  EXPECT_FALSE(h_.log().compacting());
+  EXPECT_FALSE(h_.log().compactor().compacting());
   // A clean start reads nothing, one after a crash only what follows the recovery point.
   ASSERT_TRUE(h_.Close().ok());
   ASSERT_TRUE(h_.Open().ok());
@@ -121,17 +121,17 @@ TEST_F(CompactionTest, TombstonesStayTheirTime) {
   const Offset tombstone = Append({{"k", std::nullopt}});
   Compact();
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{tombstone.value()});
-  EXPECT_EQ(h_.log().tombstones_complete_from(), Offset(0));
+  EXPECT_EQ(h_.log().compactor().tombstones_complete_from(), Offset(0));
   h_.now = h_.now + (kOneDay - 1);
   Compact();
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{tombstone.value()});
   h_.now = h_.now + 1;
   Compact();
   EXPECT_TRUE(OffsetsOf("k").empty());
-  EXPECT_EQ(h_.log().tombstones_complete_from(), tombstone + 1);
+  EXPECT_EQ(h_.log().compactor().tombstones_complete_from(), tombstone + 1);
   ASSERT_TRUE(h_.Close().ok());
   ASSERT_TRUE(h_.Open().ok());
-  EXPECT_EQ(h_.log().tombstones_complete_from(), tombstone + 1);
+  EXPECT_EQ(h_.log().compactor().tombstones_complete_from(), tombstone + 1);
 }
 
 TEST_F(CompactionTest, TombstonesStayWhileSomebodyCopies) {
@@ -148,13 +148,13 @@ TEST_F(CompactionTest, TombstonesStayWhileSomebodyCopies) {
 TEST_F(CompactionTest, DueTombstonesStartOneRun) {
   const auto is_due = [this](Offset copied) {
     const Offset end = h_.log().end();
-    auto job = h_.log().TakeCompaction(h_.now, {end, end, copied});
+    auto job = h_.log().compactor().TakeCompaction(h_.now, {end, end, copied});
     if (!job.has_value()) return false;
     while (true) {
       job->Run();
       EXPECT_TRUE(h_.log().FinishMaintenance(*std::move(job)).ok());
-      if (!h_.log().compacting()) return true;
-      job = h_.log().TakeCompaction(h_.now, {end, end, copied});
+      if (!h_.log().compactor().compacting()) return true;
+      job = h_.log().compactor().TakeCompaction(h_.now, {end, end, copied});
     }
   };
   const Offset all(INT64_MAX);
@@ -245,14 +245,14 @@ TEST_F(CompactionTest, SequencesOutliveTheirRecords) {
     Append({{"k", std::to_string(i)}, {"l", std::to_string(i)}}, options(2 * i));
   }
   Append({{"k", "end"}, {"l", "end"}});
-  const std::string producers = h_.log().EncodeProducerState();
+  const std::string producers = h_.log().producers().EncodeProducerState();
   Compact();
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{16});
   // Also when the log is all that is left to learn them from.
   h_.Drop();
   ASSERT_TRUE(disk_.Remove("topic-3/checkpoint").ok());
   ASSERT_TRUE(h_.Open().ok());
-  EXPECT_EQ(h_.log().EncodeProducerState(), producers);
+  EXPECT_EQ(h_.log().producers().EncodeProducerState(), producers);
   const auto again = h_.Append(MakeKeyedBatch({{"k", "7"}, {"l", "7"}}, options(14)));
   ASSERT_TRUE(again.ok()) << again.status();
   EXPECT_TRUE(again->duplicate);
@@ -270,7 +270,7 @@ TEST_F(CompactionTest, FollowersCopyACompactedLog) {
   first.resize(5);
   ASSERT_TRUE(early.AppendCopies(first).ok());
   EXPECT_EQ(early.log().end(), Offset(10));
-  EXPECT_EQ(early.log().tombstones_complete_from(), Offset(0));
+  EXPECT_EQ(early.log().compactor().tombstones_complete_from(), Offset(0));
   Compact();
   // The batch that has offset 10 says that nothing is left of 0 to 37.
   const std::vector<std::string> rest = BatchesOf(h_, Offset(10));
@@ -285,11 +285,11 @@ TEST_F(CompactionTest, FollowersCopyACompactedLog) {
   ASSERT_TRUE(fresh.AppendCopies(BatchesOf(h_)).ok());
   model_.Check(fresh);
   EXPECT_EQ(fresh.log().epochs(), h_.log().epochs());
-  EXPECT_GT(fresh.log().tombstones_complete_from(), Offset(30))
+  EXPECT_GT(fresh.log().compactor().tombstones_complete_from(), Offset(30))
       << "what isn't there may have been deletions";
   fresh.Drop();
   ASSERT_TRUE(fresh.Open().ok());
-  EXPECT_GT(fresh.log().tombstones_complete_from(), Offset(30));
+  EXPECT_GT(fresh.log().compactor().tombstones_complete_from(), Offset(30));
 }
 
 TEST_F(CompactionTest, ReadsThatWerePlannedBeforeGoOn) {
@@ -344,7 +344,8 @@ TEST_F(CompactionTest, AFullDiskEndsARunAndNothingElse) {
   const Offset end = h_.log().end();
   EXPECT_EQ(ReasonOf(h_.Compact()), Reason::kStorageFull);
   EXPECT_TRUE(h_.log().health().ok());
-  EXPECT_FALSE(h_.log().TakeCompaction(h_.now, {end, end, end}).has_value()) << "not at once";
+  EXPECT_FALSE(h_.log().compactor().TakeCompaction(h_.now, {end, end, end}).has_value())
+      << "not at once";
   model_.Check(h_);
   disk_.SetCapacity(sim::kSimDiskCapacityBytesDefault);
   h_.now = h_.now + 60'000;
@@ -394,13 +395,13 @@ TEST_F(CompactionTest, AStoppedRunLeavesNothingForLong) {
   for (int i = 0; i < 20; ++i) Append({{"k", std::to_string(i)}, {"l", std::string(50, 'l')}});
   Finish();
   const Offset end = h_.log().end();
-  auto job = h_.log().TakeCompaction(h_.now, {end, end, end});
+  auto job = h_.log().compactor().TakeCompaction(h_.now, {end, end, end});
   ASSERT_TRUE(job.has_value());
   job->Run();
   ASSERT_TRUE(h_.log().FinishMaintenance(*std::move(job)).ok());
   EXPECT_GT(unfinished(), 0);
-  h_.log().StopCompaction();
-  EXPECT_FALSE(h_.log().compacting());
+  h_.log().compactor().StopCompaction();
+  EXPECT_FALSE(h_.log().compactor().compacting());
   Compact();
   EXPECT_EQ(unfinished(), 0);
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{38});
@@ -429,20 +430,21 @@ TEST_F(CompactionTest, IsDueByShareAndByAge) {
   Finish();
   const Offset end = h_.log().end();
   const CompactionBounds all{end, end, end};
-  EXPECT_FALSE(h_.log().TakeCompaction(h_.now, all).has_value()) << "there is little to gain";
+  EXPECT_FALSE(h_.log().compactor().TakeCompaction(h_.now, all).has_value())
+      << "there is little to gain";
   config.max_compaction_lag_ms = 1'000;
   h_.log().SetConfig(config);
-  EXPECT_FALSE(h_.log().TakeCompaction(h_.now + 1'000, all).has_value());
+  EXPECT_FALSE(h_.log().compactor().TakeCompaction(h_.now + 1'000, all).has_value());
   config.min_compaction_lag_ms = 5'000;
   h_.log().SetConfig(config);
-  EXPECT_FALSE(h_.log().TakeCompaction(h_.now + 1'001, all).has_value()) << "too young";
+  EXPECT_FALSE(h_.log().compactor().TakeCompaction(h_.now + 1'001, all).has_value()) << "too young";
   config.min_compaction_lag_ms = 0;
   config.compact = false;
   h_.log().SetConfig(config);
-  EXPECT_FALSE(h_.log().TakeCompaction(h_.now + 1'001, all).has_value());
+  EXPECT_FALSE(h_.log().compactor().TakeCompaction(h_.now + 1'001, all).has_value());
   config.compact = true;
   h_.log().SetConfig(config);
-  EXPECT_TRUE(h_.log().TakeCompaction(h_.now + 1'001, all).has_value());
+  EXPECT_TRUE(h_.log().compactor().TakeCompaction(h_.now + 1'001, all).has_value());
 }
 
 // ---- clocks ----
@@ -474,11 +476,11 @@ TEST_F(CompactionTest, ARunThatForgetsDeletionsIsGivenUpWhenTheClockIsDoubted) {
   Append({{"other", "1"}});
   Finish();
   const Offset end = h_.log().end();
-  auto job = h_.log().TakeCompaction(h_.now, {end, end, end});
+  auto job = h_.log().compactor().TakeCompaction(h_.now, {end, end, end});
   ASSERT_TRUE(job.has_value());
   job->Run();
   ASSERT_TRUE(h_.log().FinishMaintenance(*std::move(job)).ok());
-  ASSERT_TRUE(h_.log().compacting());
+  ASSERT_TRUE(h_.log().compactor().compacting());
   h_.log().SetAging(false);
   ASSERT_TRUE(h_.Compact().ok());
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{1});
@@ -516,7 +518,7 @@ TEST_F(CompactionTest, AClockThatIsSetAsARunEndsLetsNoDeletionGoEarly) {
   const Offset end = h_.log().end();
   const int64_t step = 30 * kOneDay;
   bool set = false;
-  while (auto job = h_.log().TakeCompaction(h_.now, {end, end, end})) {
+  while (auto job = h_.log().compactor().TakeCompaction(h_.now, {end, end, end})) {
     job->Run();
     if (job->compaction().run_ended) {
       set = true;

@@ -170,7 +170,7 @@ void CheckAndGoOn(SimFileSystem& disk, LogModel& model, Offset end_min, Seen* se
   const absl::Status opened = after.harness().Open();
   ASSERT_TRUE(opened.ok()) << opened;
   ASSERT_FALSE(HasAside(disk)) << "a crash needs no operator";
-  ASSERT_TRUE(after.harness().log().holes().empty()) << "a crash was taken for damage";
+  ASSERT_TRUE(after.harness().log().damage().holes().empty()) << "a crash was taken for damage";
   if (seen != nullptr) {
     const Offset end = after.harness().log().end();
     seen->cut += after.harness().log().stats().truncated_bytes > 0 ? 1 : 0;

@@ -87,7 +87,7 @@ class EveryReaderTest : public testing::Test {
     batches_ = h.ReadBatches(Offset(0)).value();
     ASSERT_TRUE(h.DeleteRecords(kStart).ok());
     epochs_ = h.log().epochs();
-    producers_ = h.log().EncodeProducerState();
+    producers_ = h.log().producers().EncodeProducerState();
     crashed_ = ReadLogFiles(disk);
     ASSERT_TRUE(h.Maintain().ok() && h.Close().ok());
     stopped_ = ReadLogFiles(disk);
@@ -176,20 +176,22 @@ class EveryReaderTest : public testing::Test {
     // Only the broker's high watermarks show a cut between two batches.
     const bool is_traceless =
         harm_.kind == Kind::kCut && harm_.from == BatchAt(kSecondSegment).size();
-    EXPECT_TRUE(log.end() == kEnd || log.is_cut() || is_traceless) << "no sign of loss";
+    EXPECT_TRUE(log.end() == kEnd || log.damage().is_cut() || is_traceless) << "no sign of loss";
     for (Offset at = log.end(); at < kEnd; at += 1) EXPECT_TRUE(Touches(at)) << "it was intact";
-    for (int tries = 0; !log.holes().empty(); ++tries) {
+    for (int tries = 0; !log.damage().holes().empty(); ++tries) {
       ASSERT_LT(tries, 3);
-      const LogHole hole = log.holes().front();
+      const LogHole hole = log.damage().holes().front();
       for (Offset at = hole.from; at < hole.to; at += 1) EXPECT_TRUE(Touches(at)) << "it's intact";
-      ASSERT_EQ(RunJob(h, log.FillHole(0, {Buffer::FromString(Joined(hole.from, kEnd))}).value()),
+      ASSERT_EQ(RunJob(h, log.damage()
+                              .FillHole(0, Bound({Buffer::FromString(Joined(hole.from, kEnd))}))
+                              .value()),
                 absl::OkStatus());
-      ASSERT_EQ(RunJob(h, log.Reload(kStart, h.now)), absl::OkStatus());
+      ASSERT_EQ(RunJob(h, log.damage().Reload(kStart, h.now)), absl::OkStatus());
     }
     ASSERT_TRUE(log.end() == kEnd || h.AppendCopies(BatchesFrom(log.end())).ok());
     ASSERT_TRUE(log.log_start() == kStart || h.DeleteRecords(kStart).ok());
     EXPECT_EQ(log.epochs(), epochs_);
-    EXPECT_EQ(log.EncodeProducerState(), producers_);
+    EXPECT_EQ(log.producers().EncodeProducerState(), producers_);
   }
 
   // With the survey. Returns whether any read has failed.
@@ -205,7 +207,7 @@ class EveryReaderTest : public testing::Test {
       } else {
         is_damaged = true;
         EXPECT_TRUE(Touches(at) && harm_.IsNamedBy(read.status())) << at.value() << read.status();
-        EXPECT_EQ(h.log().PlanDamageSurvey(at)(), (DamagedRange{at, readable}));
+        EXPECT_EQ(h.log().damage().PlanDamageSurvey(at)(), (DamagedRange{at, readable}));
       }
       if (read.ok() || at == kSecondSegment) readable = at;
     }
@@ -246,7 +248,8 @@ class EveryReaderTest : public testing::Test {
   bool ScrubAndRepair(LogHarness& h) {
     Offset repaired(-1);
     for (Offset from = kStart; from < kEnd && !HasFailure();) {
-      MaintenanceJob job = h.log().TakeScrub(from, kEnd, SIZE_MAX, 0, /*skips=*/true).value();
+      MaintenanceJob job =
+          h.log().damage().TakeScrub(from, kEnd, SIZE_MAX, 0, /*skips=*/true).value();
       job.Run();
       ScrubResult found = *job.scrubbed();
       EXPECT_EQ(h.log().FinishMaintenance(std::move(job)), absl::OkStatus());
@@ -255,8 +258,9 @@ class EveryReaderTest : public testing::Test {
       EXPECT_TRUE(Touches(from) && from > repaired) << from.value();
       repaired = from;
       const std::vector<Buffer> runs = {Buffer::FromString(Joined(from, kEnd))};
-      EXPECT_TRUE(!found.hidden.has_value() || found.Measure(runs));
-      EXPECT_EQ(RunJob(h, h.log().RepairFrom(found, runs).value()), absl::OkStatus());
+      EXPECT_TRUE(!found.hidden.has_value() || found.Measure(Bound(runs)));
+      EXPECT_EQ(RunJob(h, h.log().damage().RepairFrom(found, Bound(runs)).value()),
+                absl::OkStatus());
     }
     return repaired >= kStart;
   }

@@ -49,7 +49,7 @@ TEST(LogExpectedOffsetTest, AConflictUsesNoSequenceAndARetryIsADuplicate) {
   const BatchSpec first = {.producer = ProducerId(7)};
   const BatchSpec second = {.producer = ProducerId(7), .sequence = Sequence(1)};
   EXPECT_THAT(StageExpecting(h, {{first, 1}}), testing::ElementsAre("ends at 0"));
-  EXPECT_FALSE(h.log().KnowsProducer(ProducerId(7)));
+  EXPECT_FALSE(h.log().producers().KnowsProducer(ProducerId(7)));
   EXPECT_THAT(StageExpecting(h, {{first, 0}, {first, 0}, {second, 0}, {second, 1}}),
               testing::ElementsAre("stored at 0", "duplicate at 0", "ends at 1", "stored at 1"));
   ASSERT_TRUE(h.Close().ok());

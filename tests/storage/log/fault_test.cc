@@ -145,7 +145,7 @@ TEST(FaultTest, FullDiskRefusesWholeAndServiceResumes) {
     Fill(h, 5);
     ASSERT_TRUE(h.Sync().ok());
     const auto before = h.ReadBatches(Offset(0));
-    const std::string producers = h.log().EncodeProducerState();
+    const std::string producers = h.log().producers().EncodeProducerState();
     disk.SetCapacity(disk.used_bytes() + room * 4'096);
     bool refused = false;
     std::vector<std::string> kept = *before;
@@ -311,7 +311,7 @@ TEST(FaultTest, LostCachesChangeNothing) {
       Fill(h, 5);
       ASSERT_TRUE(h.DeleteRecords(Offset(3)).ok());
       const auto batches = h.ReadBatches(Offset(3));
-      const std::string producers = h.log().EncodeProducerState();
+      const std::string producers = h.log().producers().EncodeProducerState();
       const auto epochs = h.log().epochs();
       ASSERT_TRUE(h.Close().ok());
       int lost_files = 0;
@@ -331,7 +331,7 @@ TEST(FaultTest, LostCachesChangeNothing) {
       ASSERT_TRUE(opened.ok()) << opened;
       EXPECT_EQ(h.log().end(), Offset(45));
       EXPECT_EQ(h.log().log_start(), Offset(3));
-      EXPECT_EQ(h.log().EncodeProducerState(), producers);
+      EXPECT_EQ(h.log().producers().EncodeProducerState(), producers);
       EXPECT_EQ(h.log().epochs(), epochs);
       for (int64_t from = 3; from < 45; ++from) {
         auto result = h.Read(Offset(from), 1);
@@ -371,7 +371,7 @@ TEST(FaultTest, AShortenedFileBelowTheRecoveryPointIsDamage) {
   ASSERT_TRUE((*file)->Truncate(*(*file)->Size() - 1).ok());
   ASSERT_EQ(h.Open(), absl::OkStatus());
   EXPECT_EQ(h.log().end(), Offset(40));
-  EXPECT_TRUE(h.log().TakeSuspect().has_value());
+  EXPECT_TRUE(h.log().damage().TakeSuspect().has_value());
   EXPECT_EQ(ReasonOf(h.ReadBatches(Offset(0)).status()), Reason::kCorruptLog);
 }
 
@@ -400,9 +400,9 @@ TEST(FaultTest, DamagedMiddleIsNeverCut) {
         ASSERT_EQ(h.Open(), absl::OkStatus());
         EXPECT_EQ(h.log().end(), Offset(8));
         const Offset damaged(static_cast<int64_t>(position / (before->size() / 8)));
-        ASSERT_EQ(h.log().holes().size(), 1u);
-        EXPECT_EQ(h.log().holes()[0].from, damaged);
-        EXPECT_EQ(h.log().holes()[0].to, damaged + 1);
+        ASSERT_EQ(h.log().damage().holes().size(), 1u);
+        EXPECT_EQ(h.log().damage().holes()[0].from, damaged);
+        EXPECT_EQ(h.log().damage().holes()[0].to, damaged + 1);
         EXPECT_EQ(*ReadWholeFile(disk, name, 1 << 20), *before) << "something was cut";
       }
     }
@@ -477,7 +477,7 @@ TEST(FaultTest, ReadErrorsAreToldAndLatchNothing) {
   EXPECT_EQ(ReasonOf(h.Read(Offset(0)).status()), Reason::kStorageFailed);
   EXPECT_TRUE(h.log().health().ok());
   EXPECT_TRUE(h.Read(Offset(0)).ok());
-  h.log().ReportCorruption(MakeError(Reason::kCorruptLog, "Found by a reader."));
+  h.log().damage().ReportCorruption(MakeError(Reason::kCorruptLog, "Found by a reader."));
   EXPECT_EQ(ReasonOf(h.Append(BatchSpec{}).status()), Reason::kCorruptLog);
 }
 

@@ -68,7 +68,7 @@ TEST(IdleLogTest, ALogWithoutSegmentsKeepsItsEndAndItsProducersThroughEveryCrash
       },
       [](LogHarness& h) {
         if (!h.DeleteRecords(Offset(6)).ok() || !h.Maintain().ok()) return false;
-        h.log().MoveRecoveryPoint();
+        h.log().damage().MoveRecoveryPoint();
         return h.Maintain().ok() && h.Append(BatchSpec()).ok() && h.Sync().ok();
       },
       [](LogHarness& h, FileSystem& disk) {

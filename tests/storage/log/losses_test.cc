@@ -31,8 +31,9 @@ class LossesTest : public ::testing::Test {
 TEST_F(LossesTest, ASurveyFindsWhereReadsSucceedAgain) {
   ASSERT_TRUE(disk_.FlipBit("topic-3/00000000000000000000.log", batch_bytes_ + 100, 0));
   DropCaches();
-  EXPECT_EQ(h_.log().PlanDamageSurvey(Offset(9))(), std::nullopt);
-  EXPECT_EQ(h_.log().PlanDamageSurvey(Offset(10))(), (DamagedRange{Offset(10), Offset(20)}));
+  EXPECT_EQ(h_.log().damage().PlanDamageSurvey(Offset(9))(), std::nullopt);
+  EXPECT_EQ(h_.log().damage().PlanDamageSurvey(Offset(10))(),
+            (DamagedRange{Offset(10), Offset(20)}));
   EXPECT_TRUE(h_.ReadBatches(Offset(20)).ok());
 }
 

@@ -65,7 +65,7 @@ TEST_F(OlderSegmentTest, ItLeavesTheLogIfItAddsNothing) {
   const std::string older = AddOlderSegment(8, 12);
   EXPECT_EQ(CopyAfterTwoStarts(8), older);
   EXPECT_EQ(Batches(), batches);
-  EXPECT_TRUE(log_.h.log().is_cut());
+  EXPECT_TRUE(log_.h.log().damage().is_cut());
   const AsideLog kept = ListAside(log_.disk)->logs.at(0);
   EXPECT_EQ(kept.damage, absl::OkStatus());
   EXPECT_EQ(FirstMissing(kept, log_.h.log()), Offset(12)) << "the partition has all of it";
@@ -77,7 +77,7 @@ TEST_F(OlderSegmentTest, ACheckpointSaysThatItIsNoPartOfTheLog) {
   const std::string older = AddOlderSegment(8, 24);
   EXPECT_EQ(CopyAfterTwoStarts(8), older);
   EXPECT_EQ(Batches(), batches);
-  EXPECT_FALSE(log_.h.log().is_cut());
+  EXPECT_FALSE(log_.h.log().damage().is_cut());
 }
 
 TEST_F(OlderSegmentTest, ItIsNotKeptIfItsRecordsAreDeleted) {
@@ -102,7 +102,7 @@ TEST_F(OlderSegmentTest, TheTwoAreNeverMerged) {
   AddOlderSegment(8, 12);
   EXPECT_EQ(CopyAfterTwoStarts(0), first);
   EXPECT_EQ(log_.h.log().end(), Offset(12));
-  EXPECT_TRUE(log_.h.log().is_cut());
+  EXPECT_TRUE(log_.h.log().damage().is_cut());
   EXPECT_EQ(FirstMissing(ListAside(log_.disk)->logs.at(0), log_.h.log()), Offset(12));
 }
 
@@ -111,7 +111,7 @@ TEST_F(OlderSegmentTest, ItCanBeginWithinTheFirstBatch) {
   AddOlderSegment(1, 23, /*records=*/1);
   EXPECT_EQ(CopyAfterTwoStarts(0), first);
   EXPECT_EQ(log_.h.log().end(), Offset(23));
-  EXPECT_EQ(log_.h.log().holes().at(0).to, Offset(1));
+  EXPECT_EQ(log_.h.log().damage().holes().at(0).to, Offset(1));
 }
 
 TEST_F(OlderSegmentTest, ItYieldsToTheBatchesThatHaveReplacedItsOwn) {

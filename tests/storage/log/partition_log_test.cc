@@ -131,7 +131,7 @@ TEST(PartitionLogTest, CleanStopReadsNoLogData) {
   ASSERT_TRUE(h.Open().ok());
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(h.Append({.records = 2}, LeaderEpoch(1 + i / 5)).ok());
   const auto before = h.ReadBatches(Offset(0));
-  const std::string producers = h.log().EncodeProducerState();
+  const std::string producers = h.log().producers().EncodeProducerState();
   const auto epochs = h.log().epochs();
   const LogStats stats = h.log().stats();
   ASSERT_TRUE(h.Close().ok());
@@ -193,13 +193,13 @@ TEST(PartitionLogTest, ACutBelowACleanStopReadsOnFromTheCheckpointBefore) {
   EXPECT_GT(read, 0);
   EXPECT_LT(read, h.log().stats().size_bytes / 2);
   // As if it had never had more.
-  const std::string producers = h.log().EncodeProducerState();
+  const std::string producers = h.log().producers().EncodeProducerState();
   const auto epochs = h.log().epochs();
   h.Drop();
   disk.Restart();
   DropCaches();
   ASSERT_TRUE(h.Open().ok());
-  EXPECT_EQ(h.log().EncodeProducerState(), producers);
+  EXPECT_EQ(h.log().producers().EncodeProducerState(), producers);
   EXPECT_EQ(h.log().epochs(), epochs);
   auto left = *before;
   left.pop_back();

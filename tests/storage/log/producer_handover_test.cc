@@ -20,8 +20,8 @@ absl::Status Finish(LogHarness& harness, MaintenanceJob job) {
 void Learn(LogHarness& from, LogHarness& to) {
   ProducerId after = kNoProducerId;
   do {
-    const ProducerPage page = from.log().ProducersPast(after, to.log().end());
-    ASSERT_TRUE(to.log().LearnProducers(page.producers).ok());
+    const ProducerPage page = from.log().producers().ProducersPast(after, to.log().end());
+    ASSERT_TRUE(to.log().producers().LearnProducers(page.producers).ok());
     ASSERT_TRUE(page.next == kNoProducerId || page.next > after);
     after = page.next;
   } while (after != kNoProducerId);
@@ -48,17 +48,17 @@ TEST_F(ProducerHandoverTest, ARetryOfWhatIsGoneIsKnownAfterwardsAndAfterACrash) 
   ASSERT_TRUE(
       Finish(follower_, *follower_.log().ResetTo(Offset(2), follower_.now, Cause::kElsewhere))
           .ok());
-  EXPECT_TRUE(follower_.log().lacks_producers());
-  EXPECT_FALSE(follower_.log().KnowsProducer(ProducerId(7)));
+  EXPECT_TRUE(follower_.log().producers().lacks_producers());
+  EXPECT_FALSE(follower_.log().producers().KnowsProducer(ProducerId(7)));
   Learn(leader_, follower_);
-  ASSERT_TRUE(Finish(follower_, follower_.log().KeepProducers()).ok());
-  EXPECT_FALSE(follower_.log().lacks_producers());
+  ASSERT_TRUE(Finish(follower_, follower_.log().producers().KeepProducers()).ok());
+  EXPECT_FALSE(follower_.log().producers().lacks_producers());
 
   follower_.Drop();
   follower_disk_.Crash();
   follower_disk_.Restart();
   ASSERT_TRUE(follower_.Open().ok());
-  EXPECT_FALSE(follower_.log().lacks_producers());
+  EXPECT_FALSE(follower_.log().producers().lacks_producers());
   const auto retried = follower_.Append(Numbered(7, 0));
   ASSERT_TRUE(retried.ok()) << retried.status();
   EXPECT_TRUE(retried->duplicate);
@@ -79,11 +79,11 @@ TEST_F(ProducerHandoverTest, ACloseBeforeItLearnedDoesNotHideTheLack) {
   ASSERT_TRUE(close.status().ok());
   follower_.Drop();
   ASSERT_TRUE(follower_.Open().ok());
-  EXPECT_TRUE(follower_.log().lacks_producers());
-  follower_.log().TrustProducers();  // it leads: nobody knows more
+  EXPECT_TRUE(follower_.log().producers().lacks_producers());
+  follower_.log().producers().TrustProducers();  // it leads: nobody knows more
   ASSERT_TRUE(follower_.Close().ok());
   ASSERT_TRUE(follower_.Open().ok());
-  EXPECT_FALSE(follower_.log().lacks_producers());
+  EXPECT_FALSE(follower_.log().producers().lacks_producers());
 }
 
 TEST_F(ProducerHandoverTest, ManyProducersComeInPagesAndGarbageIsRefused) {
@@ -93,12 +93,13 @@ TEST_F(ProducerHandoverTest, ManyProducersComeInPagesAndGarbageIsRefused) {
   const Offset end = leader_.log().end();
   ASSERT_TRUE(
       Finish(follower_, *follower_.log().ResetTo(end, follower_.now, Cause::kElsewhere)).ok());
-  const ProducerPage first = leader_.log().ProducersPast(kNoProducerId, end);
+  const ProducerPage first = leader_.log().producers().ProducersPast(kNoProducerId, end);
   EXPECT_EQ(first.next, ProducerId(static_cast<int64_t>(kProducersPerPage) - 1));
-  EXPECT_FALSE(follower_.log().LearnProducers(first.producers.substr(1)).ok());
-  EXPECT_FALSE(follower_.log().LearnProducers(first.producers + "x").ok());
+  EXPECT_FALSE(follower_.log().producers().LearnProducers(first.producers.substr(1)).ok());
+  EXPECT_FALSE(follower_.log().producers().LearnProducers(first.producers + "x").ok());
   Learn(leader_, follower_);
-  EXPECT_EQ(follower_.log().EncodeProducerState(), leader_.log().EncodeProducerState());
+  EXPECT_EQ(follower_.log().producers().EncodeProducerState(),
+            leader_.log().producers().EncodeProducerState());
 }
 
 // The checkpoint goes with what is cut, and the batches that told of the producer are gone too.
@@ -108,12 +109,12 @@ TEST_F(ProducerHandoverTest, ATruncationKeepsWhatTheLogKnew) {
       Finish(follower_, *follower_.log().ResetTo(Offset(1), follower_.now, Cause::kElsewhere))
           .ok());
   Learn(leader_, follower_);
-  ASSERT_TRUE(Finish(follower_, follower_.log().KeepProducers()).ok());
+  ASSERT_TRUE(Finish(follower_, follower_.log().producers().KeepProducers()).ok());
   ASSERT_TRUE(follower_.Append(Numbered(8, 0)).ok());
   ASSERT_TRUE(follower_.Append(Numbered(8, 1)).ok());
   ASSERT_TRUE(follower_.Truncate(Offset(1)).ok());
-  EXPECT_TRUE(follower_.log().KnowsProducer(ProducerId(7)));
-  EXPECT_FALSE(follower_.log().KnowsProducer(ProducerId(8)));
+  EXPECT_TRUE(follower_.log().producers().KnowsProducer(ProducerId(7)));
+  EXPECT_FALSE(follower_.log().producers().KnowsProducer(ProducerId(8)));
 }
 
 }  // namespace

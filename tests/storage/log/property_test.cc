@@ -202,13 +202,15 @@ class Story {
     disk_.Restart(power ? SimCrash::kPowerLoss : SimCrash::kProcessOnly);
     const absl::Status opened = h_.Open();
     ASSERT_TRUE(opened.ok()) << opened;
-    if (!h_.log().holes().empty()) {  // the other replicas lack these batches, too
-      const LogHole gap = h_.log().holes().front();
-      ASSERT_TRUE(gap.might_be_end && h_.log().is_cut()) << "a crash was taken for damage";
-      ASSERT_TRUE(RunJob(h_, h_.log().Reload(h_.log().log_start(), h_.now, gap.from)).ok());
+    if (!h_.log().damage().holes().empty()) {  // the other replicas lack these batches, too
+      const LogHole gap = h_.log().damage().holes().front();
+      ASSERT_TRUE(gap.might_be_end && h_.log().damage().is_cut()) << "a crash was taken for damage";
+      ASSERT_TRUE(
+          RunJob(h_, h_.log().damage().Reload(h_.log().log_start(), h_.now, gap.from)).ok());
     }
     // Such a truncation takes the checkpoint, and there may not have been another one since.
-    if (h_.log().lacks_producers()) model_.ForgetBelow(FirstHeld(), h_.log().end(), false);
+    if (h_.log().producers().lacks_producers())
+      model_.ForgetBelow(FirstHeld(), h_.log().end(), false);
     model_.CheckRecovered(h_, power ? model_.synced_end : model_.end);
   }
   void FullDisk() {

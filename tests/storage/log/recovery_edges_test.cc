@@ -11,11 +11,11 @@ namespace catamaran::storage {
 namespace {
 
 void RepairAt(PartitionLog& log, Offset damaged, const std::vector<Buffer>& intact) {
-  MaintenanceJob scrub = log.TakeScrub(damaged, log.end(), SIZE_MAX, 0).value();
+  MaintenanceJob scrub = log.damage().TakeScrub(damaged, log.end(), SIZE_MAX, 0).value();
   scrub.Run();
   const ScrubResult found = *scrub.scrubbed();
   ASSERT_TRUE(log.FinishMaintenance(std::move(scrub)).ok() && found.damaged);
-  MaintenanceJob repair = log.RepairFrom(found, intact).value();
+  MaintenanceJob repair = log.damage().RepairFrom(found, Bound(intact)).value();
   repair.Run();
   ASSERT_EQ(log.FinishMaintenance(std::move(repair)), absl::OkStatus());
 }
@@ -35,7 +35,7 @@ TEST(RecoveryEdgesTest, AWrongLengthIsNoTornEnd) {
     const std::string last = ReadLogFiles(disk).at(SegmentPath(3));
     ASSERT_EQ(h.Open(), absl::OkStatus());
     ASSERT_EQ(h.log().end(), Offset(3));
-    EXPECT_EQ(h.log().holes().size(), 1u);
+    EXPECT_EQ(h.log().damage().holes().size(), 1u);
     EXPECT_EQ(ReadWholeFile(disk, "aside/0/" + SegmentPath(3), 1 << 20).value_or(""), last);
   }
 }
@@ -49,7 +49,7 @@ TEST(RecoveryEdgesTest, AnAcceptedHoleIsFoundByTimeOnceItIsRepaired) {
   ASSERT_TRUE(log.disk.FlipBit(SegmentPath(0), position + 70, 0));
   ASSERT_EQ(log.Restart(), absl::OkStatus());
   PartitionLog& holed = log.h.log();
-  holed.AcceptHoles();
+  holed.damage().AcceptHoles();
   EXPECT_EQ(ReasonOf(holed.PlanTimestampLookup(TimestampMs(5'000), holed.end())().status()),
             Reason::kCorruptLog);
   ASSERT_NO_FATAL_FAILURE(RepairAt(holed, Offset(20), intact));
@@ -63,7 +63,7 @@ TEST(RecoveryEdgesTest, AHoleBeforeTheLastBatchIsNoSignOfLoss) {
   ASSERT_TRUE(log.disk.FlipBit(SegmentPath(0), 8 * batch_bytes + 70, 0));
   ASSERT_EQ(log.Restart(), absl::OkStatus());
   EXPECT_EQ(log.h.log().end(), Offset(20));
-  EXPECT_FALSE(log.h.log().is_cut());
+  EXPECT_FALSE(log.h.log().damage().is_cut());
 }
 
 TEST(RecoveryEdgesTest, ALookUpByTimeBeginsWhereReadsDo) {
@@ -86,15 +86,15 @@ TEST(RecoveryEdgesTest, ATransactionInAnAcceptedHoleIsUndecidedOnceItIsRepaired)
   const std::vector<Buffer> intact = log.h.Read(Offset(20)).value().batches_runs;
   ASSERT_TRUE(log.disk.FlipBit(SegmentPath(0), position + 70, 0));
   ASSERT_EQ(log.Restart(), absl::OkStatus());
-  log.h.log().AcceptHoles();
+  log.h.log().damage().AcceptHoles();
   ASSERT_TRUE(log.h.Maintain().ok());
   ASSERT_EQ(log.Restart(), absl::OkStatus());  // only the checkpoint remembers the hole now
-  ASSERT_TRUE(log.h.log().holes().empty());
+  ASSERT_TRUE(log.h.log().damage().holes().empty());
 
   ASSERT_NO_FATAL_FAILURE(RepairAt(log.h.log(), Offset(20), intact));
-  EXPECT_TRUE(log.h.log().UndecidedAt(Offset(20)).has_value());
+  EXPECT_TRUE(log.h.log().damage().UndecidedAt(Offset(20)).has_value());
   ASSERT_EQ(log.Restart(), absl::OkStatus());  // before the next checkpoint, so it reads all again
-  EXPECT_TRUE(log.h.log().HasOpenTransaction(ProducerId(7)));
+  EXPECT_TRUE(log.h.log().producers().HasOpenTransaction(ProducerId(7)));
 }
 
 TEST(RecoveryEdgesTest, EachAcceptedHoleIsUndecidedByItself) {
@@ -109,11 +109,12 @@ TEST(RecoveryEdgesTest, EachAcceptedHoleIsUndecidedByItself) {
   const std::vector<Buffer> from_second = log.h.Read(Offset(22)).value().batches_runs;
   for (uint64_t at : positions) ASSERT_TRUE(log.disk.FlipBit(SegmentPath(0), at + 70, 0));
   ASSERT_EQ(log.Restart(), absl::OkStatus());
-  log.h.log().AcceptHoles();
+  log.h.log().damage().AcceptHoles();
   ASSERT_NO_FATAL_FAILURE(RepairAt(log.h.log(), Offset(22), from_second));
   ASSERT_NO_FATAL_FAILURE(RepairAt(log.h.log(), Offset(20), from_first));
   for (const int64_t offset : {19, 20, 21, 22, 23}) {
-    EXPECT_EQ(log.h.log().UndecidedAt(Offset(offset)).has_value(), offset == 20 || offset == 22)
+    EXPECT_EQ(log.h.log().damage().UndecidedAt(Offset(offset)).has_value(),
+              offset == 20 || offset == 22)
         << offset;
   }
 }
@@ -143,14 +144,14 @@ TEST(RecoveryEdgesTest, ATruncationThatIsALossLeavesALastingSign) {
       log.h.log().TruncateTo(Offset(0), log.h.now, Cause::kReplaced, /*is_loss=*/true).value();
   job.Run();
   ASSERT_EQ(log.h.log().FinishMaintenance(std::move(job)), absl::OkStatus());
-  EXPECT_TRUE(log.h.log().is_cut());
+  EXPECT_TRUE(log.h.log().damage().is_cut());
   ASSERT_EQ(log.Restart(), absl::OkStatus());
-  EXPECT_TRUE(log.h.log().is_cut());
+  EXPECT_TRUE(log.h.log().damage().is_cut());
 }
 
 TEST(RecoveryEdgesTest, AnEmptyFileOfADeletedSegmentChangesNothing) {
   TenBatches log;
-  log.h.log().MoveRecoveryPoint();
+  log.h.log().damage().MoveRecoveryPoint();
   ASSERT_TRUE(log.h.Maintain().ok());
   const std::string checkpoint = ReadWholeFile(log.disk, "topic-3/checkpoint", 4096).value();
   ASSERT_TRUE(log.h.DeleteRecords(Offset(20)).ok() && log.h.Maintain().ok());
@@ -165,7 +166,7 @@ TEST(RecoveryEdgesTest, DeletedRecordsCountAsCommitted) {
   TenBatches log;
   ASSERT_TRUE(log.h.DeleteRecords(Offset(5)).ok());
   ASSERT_EQ(log.Restart(), absl::OkStatus());
-  EXPECT_EQ(log.h.log().once_committed(), (LogMark{LeaderEpoch(1), Offset(5)}));
+  EXPECT_EQ(log.h.log().damage().once_committed(), (LogMark{LeaderEpoch(1), Offset(5)}));
 }
 
 }  // namespace

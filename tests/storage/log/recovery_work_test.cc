@@ -18,7 +18,7 @@ class RecoveryWorkTest : public testing::Test {
   void SetUp() override { ASSERT_TRUE(h_.Open().ok()); }
   void CheckpointAt(Offset end, Offset high_watermark) {
     while (h_.log().end() < end) ASSERT_TRUE(h_.Append(BatchSpec()).ok());
-    h_.log().MoveRecoveryPoint();
+    h_.log().damage().MoveRecoveryPoint();
     ASSERT_TRUE(h_.Maintain(high_watermark).ok());
     ASSERT_EQ(h_.log().recovery_point(), end);
   }

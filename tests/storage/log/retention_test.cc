@@ -63,7 +63,7 @@ TEST_F(RetentionTest, NothingGrowsOldWithoutAConfirmedClock) {
   h_.log().SetAging(true);
   Pass(0);
   EXPECT_EQ(start(), Offset(31));
-  EXPECT_FALSE(h_.log().KnowsProducer(ProducerId(7)));
+  EXPECT_FALSE(h_.log().producers().KnowsProducer(ProducerId(7)));
 }
 
 TEST_F(RetentionTest, AWriteThatBeganWithoutAConfirmedClockGetsNoTimeFromIt) {
@@ -96,7 +96,7 @@ TEST_F(RetentionTest, WhatALateClockStampedIsAsYoungAsItWas) {
   Pass(kHour);
   EXPECT_TRUE(h_.Append(spec)->duplicate);
   Pass(25 * kHour);
-  EXPECT_FALSE(h_.log().KnowsProducer(ProducerId(7)));
+  EXPECT_FALSE(h_.log().producers().KnowsProducer(ProducerId(7)));
 }
 
 // Records written now look old to a clock that is a year ahead; they don't stay for a year when
@@ -250,12 +250,12 @@ TEST_F(RetentionTest, CopiedProducersThatWereIdleForLongAreForgottenSoon) {
   copy(2, Offset(1), 20 * kHour);
   copy(3, Offset(2), 3 * kDay);  // just written, with a time of its own
   Pass(kHour);
-  EXPECT_FALSE(h_.log().KnowsProducer(ProducerId(1)));
-  EXPECT_TRUE(h_.log().KnowsProducer(ProducerId(2)));
-  EXPECT_TRUE(h_.log().KnowsProducer(ProducerId(3)));
+  EXPECT_FALSE(h_.log().producers().KnowsProducer(ProducerId(1)));
+  EXPECT_TRUE(h_.log().producers().KnowsProducer(ProducerId(2)));
+  EXPECT_TRUE(h_.log().producers().KnowsProducer(ProducerId(3)));
   Pass(5 * kHour);
-  EXPECT_FALSE(h_.log().KnowsProducer(ProducerId(2)));
-  EXPECT_TRUE(h_.log().KnowsProducer(ProducerId(3)));
+  EXPECT_FALSE(h_.log().producers().KnowsProducer(ProducerId(2)));
+  EXPECT_TRUE(h_.log().producers().KnowsProducer(ProducerId(3)));
 }
 
 // ---- what is told ----
@@ -358,7 +358,8 @@ TEST_F(RetentionTest, AReadOnlyCopyForgetsProducersWhateverTheClockButNoOpenTran
   job.Run();
   ASSERT_EQ(h.log().FinishWrite(std::move(job)), absl::OkStatus());
   EXPECT_LE(h.log().stats().producers, kProducersPerPartitionMax / 2);
-  EXPECT_TRUE(h.log().KnowsProducer(ProducerId(0)) && h.log().has_open_transactions());
+  EXPECT_TRUE(h.log().producers().KnowsProducer(ProducerId(0)) &&
+              h.log().producers().has_open_transactions());
 }
 
 TEST_F(RetentionTest, AtTheLimitOfProducersTheIdlestMakesRoom) {
@@ -378,7 +379,7 @@ TEST_F(RetentionTest, AtTheLimitOfProducersTheIdlestMakesRoom) {
   EXPECT_EQ(ReasonOf(h.Append(newcomer).status()), Reason::kLimitExceeded) << "all might retry";
   h.now = h.now + kProducerIdleMinMs;
   EXPECT_TRUE(h.Append(newcomer).ok());
-  EXPECT_FALSE(h.log().KnowsProducer(ProducerId(0)));
+  EXPECT_FALSE(h.log().producers().KnowsProducer(ProducerId(0)));
   EXPECT_TRUE(h.Append(of(1))->duplicate);
 }
 

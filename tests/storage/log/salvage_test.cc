@@ -51,30 +51,32 @@ struct TwoLogs {
     return bad.log().FinishMaintenance(std::move(job));
   }
   absl::Status FillHoles() {
-    while (!bad.log().holes().empty()) {
-      const LogHole hole = bad.log().holes().front();
+    while (!bad.log().damage().holes().empty()) {
+      const LogHole hole = bad.log().damage().holes().front();
       const Offset start = good.log().log_start();
       if (hole.from == hole.to || hole.from < start) {
         if (hole.from < hole.to && bad.log().log_start() == start)
           return absl::DataLossError("stuck");
-        CATAMARAN_RETURN_IF_ERROR(Run(bad.log().Reload(start, bad.now)));
+        CATAMARAN_RETURN_IF_ERROR(Run(bad.log().damage().Reload(start, bad.now)));
         continue;
       }
-      CATAMARAN_ASSIGN_OR_RETURN(MaintenanceJob job,
-                                 bad.log().FillHole(0, good.Read(hole.from, 1'500)->batches_runs));
+      CATAMARAN_ASSIGN_OR_RETURN(
+          MaintenanceJob job,
+          bad.log().damage().FillHole(0, Bound(good.Read(hole.from, 1'500)->batches_runs)));
       CATAMARAN_RETURN_IF_ERROR(Run(std::move(job)));
     }
     return absl::OkStatus();
   }
   absl::Status Scrub() {
     for (Offset from = good.log().log_start(); from < bad.log().end();) {
-      MaintenanceJob job = *bad.log().TakeScrub(from, bad.log().end(), SIZE_MAX, 0);
+      MaintenanceJob job = *bad.log().damage().TakeScrub(from, bad.log().end(), SIZE_MAX, 0);
       job.Run();
       const ScrubResult found = *job.scrubbed();
       CATAMARAN_RETURN_IF_ERROR(bad.log().FinishMaintenance(std::move(job)));
       from = found.next;
       if (!found.damaged) continue;
-      CATAMARAN_RETURN_IF_ERROR(Run(*bad.log().RepairFrom(found, good.Read(from)->batches_runs)));
+      CATAMARAN_RETURN_IF_ERROR(
+          Run(*bad.log().damage().RepairFrom(found, Bound(good.Read(from)->batches_runs))));
     }
     return absl::OkStatus();
   }
@@ -83,7 +85,7 @@ struct TwoLogs {
     const Offset start = good.log().log_start();
     ASSERT_LE(bad.log().log_start(), start) << "a loss has moved the log start";
     if (bad.log().end() < good.log().end()) {
-      EXPECT_EQ(bad.log().is_cut(), shows_loss) << "the sign of a shorter log";
+      EXPECT_EQ(bad.log().damage().is_cut(), shows_loss) << "the sign of a shorter log";
     }
     ASSERT_EQ(FillHoles(), absl::OkStatus());
     ASSERT_EQ(Scrub(), absl::OkStatus());
@@ -92,7 +94,8 @@ struct TwoLogs {
     }
     DropCaches();
     EXPECT_TRUE(bad.ReadBatches(start) == good.ReadBatches(start));
-    EXPECT_TRUE(bad.log().EncodeProducerState() == good.log().EncodeProducerState());
+    EXPECT_TRUE(bad.log().producers().EncodeProducerState() ==
+                good.log().producers().EncodeProducerState());
     EXPECT_EQ(bad.log().epochs().back(), good.log().epochs().back());
   }
 
@@ -168,7 +171,7 @@ TEST(SalvageTest, AHoleThatBeginsAmongDeletedRecordsKeepsItsEpochs) {
     logs.Shorten(SegmentPath(30), 100);
     for (int life = 0; life < 2; ++life) {
       ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
-      ASSERT_FALSE(logs.bad.log().holes().empty());
+      ASSERT_FALSE(logs.bad.log().damage().holes().empty());
       EXPECT_EQ(logs.bad.log().epochs(), logs.good.log().epochs());
       logs.bad.Drop();
     }
@@ -181,7 +184,7 @@ TEST(SalvageTest, TheCheckpointStandsInForALostLogStart) {
   ASSERT_TRUE(logs.disk.Remove("topic-3/log-start").ok());
   ASSERT_TRUE(logs.bad.Open().ok());
   EXPECT_EQ(logs.bad.log().log_start(), Offset(20));
-  EXPECT_TRUE(logs.bad.log().holes().empty());
+  EXPECT_TRUE(logs.bad.log().damage().holes().empty());
 }
 
 TEST(SalvageTest, DeletedSegmentsAreNoHoleIfAnIdleLogCrashesAndLosesItsLogStart) {
@@ -195,7 +198,7 @@ TEST(SalvageTest, DeletedSegmentsAreNoHoleIfAnIdleLogCrashesAndLosesItsLogStart)
     logs.Shorten("topic-3/log-start", 3);
     ASSERT_TRUE(logs.bad.Open().ok());
     EXPECT_EQ(logs.bad.log().log_start(), start);
-    EXPECT_TRUE(logs.bad.log().holes().empty());
+    EXPECT_TRUE(logs.bad.log().damage().holes().empty());
   }
 }
 
@@ -213,15 +216,15 @@ TEST(SalvageTest, TheSignOfACutOutlastsRestartsUntilItIsForgotten) {
   TwoLogs logs(Stop::kClean);
   logs.Shorten(SegmentPath(75), 100);
   ASSERT_TRUE(logs.bad.Open().ok());
-  EXPECT_EQ(logs.bad.log().once_committed(), (LogMark{LeaderEpoch(4), Offset(90)}));
+  EXPECT_EQ(logs.bad.log().damage().once_committed(), (LogMark{LeaderEpoch(4), Offset(90)}));
   ASSERT_TRUE(logs.bad.Close().ok());
   logs.disk.Restart();
   ASSERT_TRUE(logs.bad.Open().ok());
-  EXPECT_TRUE(logs.bad.log().is_cut()) << "the second start shows no sign";
-  logs.bad.log().ForgetCut();
+  EXPECT_TRUE(logs.bad.log().damage().is_cut()) << "the second start shows no sign";
+  logs.bad.log().damage().ForgetCut();
   ASSERT_TRUE(logs.bad.Maintain().ok());
   ASSERT_TRUE(logs.bad.Open().ok());
-  EXPECT_FALSE(logs.bad.log().is_cut());
+  EXPECT_FALSE(logs.bad.log().damage().is_cut());
 }
 
 TEST(SalvageTest, NoCheckpointHidesAHoleUntilItIsAccepted) {
@@ -229,17 +232,17 @@ TEST(SalvageTest, NoCheckpointHidesAHoleUntilItIsAccepted) {
   logs.disk.FlipBit(SegmentPath(60), 1'000, 0);
   for (int start = 0; start < 2; ++start) {
     ASSERT_TRUE(logs.bad.Open().ok());
-    ASSERT_EQ(logs.bad.log().holes().size(), 1u) << "a checkpoint has hidden the hole";
+    ASSERT_EQ(logs.bad.log().damage().holes().size(), 1u) << "a checkpoint has hidden the hole";
     ASSERT_TRUE(logs.bad.Maintain().ok());
     ASSERT_TRUE(logs.bad.Close().ok());
   }
   ASSERT_TRUE(logs.bad.Open().ok());
-  logs.bad.log().AcceptHoles();
-  EXPECT_EQ(logs.bad.log().TakeSuspect(), (DamagedRange{Offset(63), Offset(66)}));
+  logs.bad.log().damage().AcceptHoles();
+  EXPECT_EQ(logs.bad.log().damage().TakeSuspect(), (DamagedRange{Offset(63), Offset(66)}));
   ASSERT_TRUE(logs.bad.Append(BatchSpec(), LeaderEpoch(4)).ok());
   ASSERT_TRUE(logs.bad.Close().ok());
   ASSERT_TRUE(logs.bad.Open().ok());
-  EXPECT_TRUE(logs.bad.log().holes().empty());
+  EXPECT_TRUE(logs.bad.log().damage().holes().empty());
   EXPECT_EQ(ReasonOf(logs.bad.Read(Offset(63)).status()), Reason::kCorruptLog);
   EXPECT_EQ(logs.bad.ReadBatches(Offset(66))->size(), 9u);
 }
@@ -268,7 +271,8 @@ TEST(SalvageTest, ATruncationCutsWhereItShouldOrNowhere) {
     logs.disk.FlipBit(SegmentPath(75), at, 0);
     if (!logs.bad.Truncate(Offset(84)).ok()) {
       ASSERT_EQ(logs.bad.log().end(), Offset(90));
-      ASSERT_TRUE(logs.bad.log().health().ok() && logs.bad.log().TakeSuspect().has_value());
+      ASSERT_TRUE(logs.bad.log().health().ok() &&
+                  logs.bad.log().damage().TakeSuspect().has_value());
       ASSERT_EQ(logs.Scrub(), absl::OkStatus());
       ASSERT_EQ(logs.bad.Truncate(Offset(84)), absl::OkStatus());
     }
@@ -313,7 +317,7 @@ TEST(SalvageTest, NoAppendContinuesAReplacedBatchOfAnOlderCopy) {
     ASSERT_TRUE(ReplayJournal(disk, UINT64_MAX).ok());
     LogHarness after(disk, config);
     ASSERT_TRUE(after.Open().ok());
-    EXPECT_EQ(after.log().holes().size(), 1u) << "the replaced batch is back";
+    EXPECT_EQ(after.log().damage().holes().size(), 1u) << "the replaced batch is back";
   }
 }
 
@@ -326,7 +330,7 @@ TEST(SalvageTest, AnIdentityWithAWrongBitNeedsNoBatchAsProof) {
   const auto file = disk.Open("topic-3/00000000000000000000.log", OpenMode::kReadWrite);
   ASSERT_TRUE((*file)->Truncate(30).ok());
   ASSERT_EQ(h.Open(), absl::OkStatus());
-  EXPECT_TRUE(h.log().is_cut());
+  EXPECT_TRUE(h.log().damage().is_cut());
 }
 
 TEST(SalvageTest, AnyIntactBatchProvesALostIdentity) {
@@ -369,7 +373,7 @@ TEST(SalvageTest, AnEmptiedLogThatNothingNamesStartsOver) {
   logs.LoseHistory();
   ASSERT_TRUE(logs.disk.Remove("topic-3/topic-id").ok());
   ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
-  EXPECT_TRUE(logs.bad.log().is_cut());
+  EXPECT_TRUE(logs.bad.log().damage().is_cut());
   ASSERT_TRUE(logs.bad.Append(BatchSpec()).ok() && logs.bad.Close().ok());
   ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
   EXPECT_TRUE(logs.bad.Read(Offset(0)).ok()) << "the old log start has come back";
@@ -392,7 +396,7 @@ TEST(SalvageTest, AnEmptiedLogKeepsItsStartIfAnythingNamesIt) {
     EXPECT_EQ((*log)->log_start(), Offset(90));
     EXPECT_EQ((*log)->end(), Offset(90));
     EXPECT_EQ((*log)->last_epoch(), LeaderEpoch(4));
-    EXPECT_FALSE((*log)->is_cut());
+    EXPECT_FALSE((*log)->damage().is_cut());
   }
 }
 
@@ -426,7 +430,7 @@ TEST(SalvageTest, ALogThatNothingNamesOpensOnlyIfItsRecordsAreRemembered) {
   EXPECT_EQ(ReasonOf(open(Offset(0)).status()), Reason::kCorruptLog);
   const auto log = open(Offset(90));
   ASSERT_EQ(log.status(), absl::OkStatus());
-  EXPECT_TRUE((*log)->is_cut() && HasAside(logs.disk));
+  EXPECT_TRUE((*log)->damage().is_cut() && HasAside(logs.disk));
 }
 
 TEST(SalvageTest, ALogWithZerosInAllFilesStartsOver) {
@@ -456,7 +460,7 @@ TEST(SalvageTest, AnAcceptedHoleKeepsItsEpochAndIsNoDeletion) {
   logs.disk.Damage(SegmentPath(0), 0, std::string(100, '\0'));
   logs.disk.FlipBit(SegmentPath(30), 1'000, 0);  // the first batch of epoch 3
   ASSERT_TRUE(logs.bad.Open().ok());
-  logs.bad.log().AcceptHoles();
+  logs.bad.log().damage().AcceptHoles();
   ASSERT_TRUE(logs.bad.Close().ok() && logs.bad.Open().ok());
   EXPECT_EQ(logs.bad.log().EpochAt(Offset(33)), LeaderEpoch(3));
   EXPECT_EQ(logs.bad.log().log_start(), Offset(0));
@@ -471,8 +475,9 @@ TEST(SalvageTest, AHoleTakesItsEpochsFromBatchesThatDontFit) {
   const Buffer compacted =
       Buffer::FromString(MakeFillerBatch(Offset(0), Offset(33), LeaderEpoch(2)) +
                          MakeFillerBatch(Offset(33), Offset(66), LeaderEpoch(3)));
-  EXPECT_EQ(ReasonOf(logs.Run(*logs.bad.log().FillHole(0, {compacted}))), Reason::kCorruptLog);
-  logs.bad.log().AcceptHoles();
+  EXPECT_EQ(ReasonOf(logs.Run(*logs.bad.log().damage().FillHole(0, Bound({compacted})))),
+            Reason::kCorruptLog);
+  logs.bad.log().damage().AcceptHoles();
   ASSERT_TRUE(logs.bad.Close().ok() && logs.bad.Open().ok());
   EXPECT_EQ(logs.bad.log().epochs(), logs.good.log().epochs());
 }
@@ -484,7 +489,7 @@ TEST(SalvageTest, AHoleTakesNoEpochWhoseEndIsUnknown) {
   ASSERT_TRUE(logs.bad.Open().ok());
   const Buffer part = Buffer::FromString(MakeFillerBatch(Offset(0), Offset(33), LeaderEpoch(2)) +
                                          MakeFillerBatch(Offset(33), Offset(40), LeaderEpoch(3)));
-  EXPECT_FALSE(logs.Run(*logs.bad.log().FillHole(0, {part})).ok());
+  EXPECT_FALSE(logs.Run(*logs.bad.log().damage().FillHole(0, Bound({part}))).ok());
   EXPECT_NE(logs.bad.log().EpochAt(Offset(70)), LeaderEpoch(3));
 }
 
@@ -495,12 +500,13 @@ TEST(SalvageTest, ARepairOverwritesNoIntactBatch) {
   ASSERT_TRUE(other.Open().ok() && other.Append(BatchSpec{3, 300}, LeaderEpoch(2)).ok());
   logs.disk.FlipBit(SegmentPath(0), 100, 0);
   ASSERT_TRUE(logs.bad.Open().ok());
-  MaintenanceJob scrub = *logs.bad.log().TakeScrub(Offset(0), Offset(3), SIZE_MAX, 0);
+  MaintenanceJob scrub = *logs.bad.log().damage().TakeScrub(Offset(0), Offset(3), SIZE_MAX, 0);
   scrub.Run();
   const ScrubResult first = *scrub.scrubbed();
   ASSERT_TRUE(logs.bad.log().FinishMaintenance(std::move(scrub)).ok() && first.damaged);
-  EXPECT_FALSE(
-      logs.Run(*logs.bad.log().RepairFrom(first, other.Read(Offset(0))->batches_runs)).ok());
+  EXPECT_FALSE(logs.Run(*logs.bad.log().damage().RepairFrom(
+                            first, Bound(other.Read(Offset(0))->batches_runs)))
+                   .ok());
   EXPECT_TRUE(logs.bad.Read(Offset(3)).ok());
 }
 

@@ -23,13 +23,13 @@ class ScrubTest : public ::testing::Test {
     }
     ASSERT_TRUE(good_.Maintain(Offset(0)).ok());
     ASSERT_TRUE(bad_.Maintain(Offset(0)).ok());
-    finished_ = bad_.log().NextFinished(Offset(0), bad_.log().end());
+    finished_ = bad_.log().damage().NextFinished(Offset(0), bad_.log().end());
     ASSERT_TRUE(finished_.has_value());
   }
 
-  ScrubResult Verify(LogHarness& harness) {
-    std::optional<MaintenanceJob> job =
-        harness.log().TakeScrub(finished_->first, finished_->second, kAll, 0);
+  ScrubResult Verify(LogHarness& harness, Offset damaged_to = Offset(0)) {
+    std::optional<MaintenanceJob> job = harness.log().damage().TakeScrub(
+        finished_->first, finished_->second, kAll, 0, /*skips=*/false, damaged_to);
     CATAMARAN_CHECK(job.has_value(), "there is something to verify");
     job->Run();
     const ScrubResult result = *job->scrubbed();
@@ -39,7 +39,8 @@ class ScrubTest : public ::testing::Test {
   absl::Status Mend(const ScrubResult& place) {
     auto read = good_.Read(place.next, 1);
     if (!read.ok()) return read.status();
-    std::optional<MaintenanceJob> job = bad_.log().RepairFrom(place, read->batches_runs);
+    std::optional<MaintenanceJob> job =
+        bad_.log().damage().RepairFrom(place, Bound(read->batches_runs));
     if (!job.has_value()) return absl::NotFoundError("nothing to mend");
     job->Run();
     EXPECT_EQ(job->scrubbed(), nullptr);
@@ -85,6 +86,18 @@ TEST_F(ScrubTest, AnyFlippedBitIsFoundAndMended) {
   EXPECT_EQ(*ReadWholeFile(bad_disk_, log, kAll), mended);
 }
 
+// Or each round of a repair would read all the rest of it.
+TEST_F(ScrubTest, ADamagedRangeIsSearchedOnlyOnce) {
+  const std::string log = "topic-3/" + SegmentFileName(finished_->first, kLogSuffix);
+  ASSERT_TRUE(bad_disk_.Damage(log, 0, std::string(3'000, '\0')));
+  const ScrubResult first = Verify(bad_);
+  ASSERT_TRUE(first.damaged && Mend(first).ok());
+  const ScrubResult second = Verify(bad_);
+  EXPECT_TRUE(second.damaged && second.next > first.next);
+  EXPECT_EQ(second.following, first.following);
+  EXPECT_EQ(Verify(bad_, finished_->second).following, finished_->second) << "it has searched";
+}
+
 // Nobody could mend it: the others have deleted it, too.
 TEST_F(ScrubTest, DeletedDamageHidesNothingBehindIt) {
   ASSERT_TRUE(bad_.DeleteRecords(Offset(6)).ok());
@@ -111,7 +124,8 @@ TEST_F(ScrubTest, BatchesThatDoNotFitAreRefused) {
   ASSERT_TRUE(other.Append({.records = 200}).ok());
   auto read = other.Read(Offset(0));
   ASSERT_TRUE(read.ok());
-  std::optional<MaintenanceJob> job = bad_.log().RepairFrom(found, read->batches_runs);
+  std::optional<MaintenanceJob> job =
+      bad_.log().damage().RepairFrom(found, Bound(read->batches_runs));
   ASSERT_TRUE(job.has_value());
   job->Run();
   EXPECT_EQ(ReasonOf(bad_.log().FinishMaintenance(*std::move(job))), Reason::kCorruptLog);

@@ -131,11 +131,12 @@ TEST(SealedLogTest, ABadSectorFarIntoASegmentCostsOnlyItsBatch) {
   ASSERT_TRUE(it.disk.BreakSector(SegmentPath(0), 650'000));
   EXPECT_EQ(it.Readable(), "111111.1");
   EXPECT_EQ(it.h.Read(Offset(0)).value().next_offset, Offset(6));
-  MaintenanceJob scrub = it.log().TakeScrub(Offset(0), Offset(8), SIZE_MAX, 0).value();
+  MaintenanceJob scrub = it.log().damage().TakeScrub(Offset(0), Offset(8), SIZE_MAX, 0).value();
   scrub.Run();
   const ScrubResult found = *scrub.scrubbed();
   ASSERT_TRUE(it.log().FinishMaintenance(std::move(scrub)).ok() && found.damaged);
-  ASSERT_EQ(RunJob(it.h, it.log().RepairFrom(found, copy).value()), absl::OkStatus());
+  ASSERT_EQ(RunJob(it.h, it.log().damage().RepairFrom(found, Bound(copy)).value()),
+            absl::OkStatus());
   EXPECT_EQ(it.Readable(), "11111111");
 }
 
@@ -149,13 +150,14 @@ TEST(SealedLogTest, TheNextMarkerDoesNotDecideForALostOne) {
       &status);
   ASSERT_TRUE(it.disk.FlipBit(SegmentPath(5), DataOf(producer, 0, 1).bytes.size() + 70, 0));
   it.Restart();
-  it.log().AcceptHoles();
+  it.log().damage().AcceptHoles();
   for (int life = 0; life < 2; ++life) {
     EXPECT_EQ(it.Readable(), "111111.11");
     const auto aborted =
         it.log().PlanRead(Offset(5), 1 << 20, Offset(9), /*lists_aborted=*/true)->Run();
     EXPECT_EQ(ReasonOf(aborted.status()), Reason::kCorruptLog);
-    EXPECT_EQ(it.log().PlanDamageSurvey(Offset(5))(), (DamagedRange{Offset(5), Offset(7)}));
+    EXPECT_EQ(it.log().damage().PlanDamageSurvey(Offset(5))(),
+              (DamagedRange{Offset(5), Offset(7)}));
     EXPECT_EQ(ReadCommitted(it.log(), Offset(7), Offset(9)), std::vector<int64_t>{7});
     ASSERT_TRUE(it.h.Close().ok() && it.h.Open().ok());
   }
@@ -174,7 +176,7 @@ TEST(SealedLogTest, NoFileOfAFormerTopicCounts) {
       EXPECT_EQ(it.Readable(), path == SegmentPath(0)   ? ".....11111"
                                : path == SegmentPath(5) ? "11111"
                                                         : "1111111111");
-      EXPECT_TRUE(it.log().end() == Offset(10) || it.log().is_cut());
+      EXPECT_TRUE(it.log().end() == Offset(10) || it.log().damage().is_cut());
     }
   }
 }
@@ -238,7 +240,7 @@ TEST(SealedLogTest, ADirectoryMovesToABrokerWithAnotherSalt) {
     to.Write("444");
     to.Restart();
     EXPECT_EQ(to.Readable(), "1112444");
-    EXPECT_FALSE(to.log().is_cut() || HasAside(to.disk));
+    EXPECT_FALSE(to.log().damage().is_cut() || HasAside(to.disk));
   }
 }
 
@@ -250,7 +252,7 @@ TEST(SealedLogTest, BatchesWhoseSaltIsLostAreSetAside) {
     WriteLogFiles(to.disk, ReadLogFiles(from.disk));
     to.Restart();
     EXPECT_EQ(to.Readable(), "");
-    EXPECT_TRUE(to.log().is_cut());
+    EXPECT_TRUE(to.log().damage().is_cut());
     EXPECT_EQ(HasAside(to.disk), epochs.size() > 1) << "a single one looks just like a damaged one";
   }
 }
@@ -264,11 +266,13 @@ TEST(SealedLogTest, TheHistoryNamesTheEpochsOfAHole) {
   ASSERT_TRUE(it.disk.Remove(SegmentPath(5)).ok());
   it.Restart();
   EXPECT_EQ(it.log().epochs(), epochs);
-  ASSERT_TRUE(it.log().holes().at(0).is_named);
+  ASSERT_TRUE(it.log().damage().holes().at(0).is_named);
   StoredReplica deposed;
   deposed.Write("1111122222");
   EXPECT_EQ(
-      ReasonOf(RunJob(it.h, it.log().FillHole(0, deposed.h.Read(Offset(5))->batches_runs).value())),
+      ReasonOf(RunJob(
+          it.h,
+          it.log().damage().FillHole(0, Bound(deposed.h.Read(Offset(5))->batches_runs)).value())),
       Reason::kCorruptLog);
 }
 
@@ -286,7 +290,7 @@ TEST(SealedLogTest, AHistoryThatIsLostOlderOrAnotherReplicasCostsNothing) {
       WriteLogFiles(it.disk, instead);
       it.Restart();
       EXPECT_EQ(it.Readable(), "1113334");
-      EXPECT_FALSE(it.log().is_cut() || HasAside(it.disk));
+      EXPECT_FALSE(it.log().damage().is_cut() || HasAside(it.disk));
       it.Write("4");
       HistoryEnd end;
       const LogHistory stored = DecodeHistory(ReadLogFiles(it.disk).at(kHistoryPath), &end).value();
@@ -308,7 +312,7 @@ TEST(SealedLogTest, AnOlderCopyOfASegmentLeavesAHole) {
     ASSERT_TRUE(has_history || it.disk.Remove(kHistoryPath).ok());
     it.Restart();
     // A seal names only its own predecessor.
-    EXPECT_EQ(it.log().holes().at(0).from, Offset(has_history ? 3 : 4));
+    EXPECT_EQ(it.log().damage().holes().at(0).from, Offset(has_history ? 3 : 4));
     EXPECT_EQ(it.log().end(), Offset(7));
   }
 }
@@ -327,18 +331,19 @@ TEST(SealedLogTest, NoRepairContinuesAReplacedBatchOfAnOlderDirectory) {
     if (is_hole) it.Restart();
     WriteLogFiles(it.disk, older);
     if (is_hole) {
-      ASSERT_EQ(RunJob(it.h, it.log().FillHole(0, copy).value()), absl::OkStatus());
+      ASSERT_EQ(RunJob(it.h, it.log().damage().FillHole(0, Bound(copy)).value()), absl::OkStatus());
     } else {
-      MaintenanceJob scrub = it.log().TakeScrub(Offset(3), Offset(4), SIZE_MAX, 0).value();
+      MaintenanceJob scrub = it.log().damage().TakeScrub(Offset(3), Offset(4), SIZE_MAX, 0).value();
       scrub.Run();
       const ScrubResult found = *scrub.scrubbed();
       ASSERT_TRUE(it.log().FinishMaintenance(std::move(scrub)).ok() && found.damaged);
-      ASSERT_EQ(RunJob(it.h, it.log().RepairFrom(found, copy).value()), absl::OkStatus());
+      ASSERT_EQ(RunJob(it.h, it.log().damage().RepairFrom(found, Bound(copy)).value()),
+                absl::OkStatus());
     }
     it.Restart();
     ASSERT_EQ(it.log().end(), Offset(4));
-    ASSERT_EQ(it.log().holes().size(), 1u) << "the replaced batch is back";
-    EXPECT_EQ(it.log().holes()[0].from, Offset(2));
+    ASSERT_EQ(it.log().damage().holes().size(), 1u) << "the replaced batch is back";
+    EXPECT_EQ(it.log().damage().holes()[0].from, Offset(2));
   }
 }
 
@@ -431,7 +436,7 @@ TEST(SealedLogTest, AConvertedLogOpensAndKeepsWhereItsOwnSealsBegin) {
     for (const std::string_view epochs : {"1111122", "11111223"}) {
       it.Restart();
       EXPECT_EQ(it.Readable(), epochs);
-      EXPECT_EQ(it.log().as_fed_from(), Offset(sealed_from));
+      EXPECT_EQ(it.log().compactor().as_fed_from(), Offset(sealed_from));
       it.Write("3");
     }
   }
@@ -505,7 +510,7 @@ TEST(SealedLogTest, ACompactionBeforeTheSaltIsStoredSurvivesACrashAtAnyPoint) {
     // As a start does.
     LogHarness next(it.disk, it.ConfigOf(ReadSalt(it.disk).value_or(1)));
     ASSERT_TRUE(next.Open().ok()) << operations;
-    EXPECT_TRUE(next.log().holes().empty()) << operations;
+    EXPECT_TRUE(next.log().damage().holes().empty()) << operations;
     EXPECT_EQ(next.log().end(), Offset(12)) << operations;
     EXPECT_TRUE(next.Read(Offset(0), 1 << 20).ok()) << operations;
     if (!has_crashed) {

@@ -48,8 +48,8 @@ class TornEndTest : public ::testing::Test {
     const auto log = InspectLog(disk, "topic-3", {.torn_end = number});
     if (!log.ok()) return offsets;
     EXPECT_EQ(VisitInspectedBatches(log->ranges, Offset(0), Offset(INT64_MAX),
-                                    [&](const SegmentCursor& batch, TransactionOutcome) {
-                                      offsets.push_back(batch.place().offset.value());
+                                    [&](const ProvenBatch& batch, TransactionOutcome) {
+                                      offsets.push_back(batch.header().base_offset.value());
                                       return absl::OkStatus();
                                     }),
               absl::OkStatus());
@@ -159,7 +159,7 @@ TEST_F(TornEndTest, ItStaysUntilTheReplicaHasProvenThatNothingIsMissing) {
   for (const bool is_proven : {false, true}) {
     ShortenTheLast();
     LogHarness h = Start();
-    h.log().ForgetCut(/*with_torn_end=*/is_proven);
+    h.log().damage().ForgetCut(/*with_torn_end=*/is_proven);
     ASSERT_EQ(TornFiles(), is_proven ? 2u : 1u);
     ASSERT_TRUE(h.Maintain().ok());
     EXPECT_EQ(TornFiles(), 1u) << "the first, which nothing has proven";
@@ -167,7 +167,7 @@ TEST_F(TornEndTest, ItStaysUntilTheReplicaHasProvenThatNothingIsMissing) {
   ASSERT_TRUE(disk_.Remove("topic-3/checkpoint").ok());
   LoseASectorOf(3);
   LogHarness h = Start();
-  h.log().ForgetCut(/*with_torn_end=*/true);
+  h.log().damage().ForgetCut(/*with_torn_end=*/true);
   ASSERT_TRUE(h.Maintain().ok());
   EXPECT_EQ(OffsetsIn(disk_, 2).size(), 6u) << "intact batches stay";
 }

@@ -215,24 +215,27 @@ class TransactionStory {
     PartitionLog& log = h_.log();
     ASSERT_GE(log.end(), Offset(high_watermark_));
     const auto learn = [&] {
-      return log.LearnProducers(twin_.log().ProducersPast(kNoProducerId, log.end()).producers).ok();
+      return log.producers()
+          .LearnProducers(twin_.log().producers().ProducersPast(kNoProducerId, log.end()).producers)
+          .ok();
     };
-    if (log.lacks_producers()) {
+    if (log.producers().lacks_producers()) {
       ASSERT_TRUE(learn());
     }
     history_.entries.resize(static_cast<size_t>(log.end().value()));
     ASSERT_TRUE(twin_.Truncate(log.end()).ok());
-    if (!log.lacks_producers()) return;
+    if (!log.producers().lacks_producers()) return;
     // A follower would copy the twin's later batches, which are gone here. So it asks once more.
     ASSERT_TRUE(learn());
-    MaintenanceJob job = log.KeepProducers();
+    MaintenanceJob job = log.producers().KeepProducers();
     job.Run();
     ASSERT_TRUE(log.FinishMaintenance(std::move(job)).ok());
   }
 
   void Check() {
     PartitionLog& log = h_.log();
-    ASSERT_EQ(log.EncodeProducerState(), twin_.log().EncodeProducerState()) << "X12";
+    ASSERT_EQ(log.producers().EncodeProducerState(), twin_.log().producers().EncodeProducerState())
+        << "X12";
     for (const int64_t at : {high_watermark_, random_.Between(high_watermark_, history_.end())}) {
       ASSERT_EQ(log.LastStable(Offset(at)).offset, Offset(history_.LastStable(at))) << "T2";
     }

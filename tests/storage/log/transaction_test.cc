@@ -82,7 +82,7 @@ class LogTransactionTest : public testing::Test {
 TEST_F(LogTransactionTest, ABatchWhoseTransactionWasAbortedSinceItsPermitIsRejected) {
   EXPECT_EQ(Write({AbortOf(kAnn, 1), DataOf(kAnn, 0, 1)}), "0, TRANSACTION_PENDING");
   EXPECT_EQ(Write({DataOf(kAnn, 0, 1)}), "TRANSACTION_PENDING");
-  EXPECT_FALSE(log().has_open_transactions());
+  EXPECT_FALSE(log().producers().has_open_transactions());
   EXPECT_EQ(Write({DataOf(kAnn, 0, 2)}), "1");
 }
 
@@ -96,7 +96,8 @@ TEST_F(LogTransactionTest, ALateMarkerLeavesTheNextTransactionOpen) {
             "0, 1, 2, duplicate of 1");
   Crash();
   EXPECT_EQ(Write({CommitOf(kAnn, 1)}), "duplicate of 1");
-  EXPECT_EQ(log().OpenTransactions(), (std::vector<OpenTransaction>{{kAnn, Offset(2)}}));
+  EXPECT_EQ(log().producers().OpenTransactions(),
+            (std::vector<OpenTransaction>{{kAnn, Offset(2)}}));
 }
 
 TEST_F(LogTransactionTest, AMarkerOfAnOlderEpochEndsNoTransaction) {
@@ -157,7 +158,7 @@ TEST_F(LogTransactionTest, AProducerExpiresFromItsMarkerOn) {
   const auto known_after = [&](int64_t ms) {
     h_.now = h_.now + ms;
     EXPECT_TRUE(h_.Maintain().ok());
-    return log().KnowsProducer(kAnn.id);
+    return log().producers().KnowsProducer(kAnn.id);
   };
   Write({DataOf(kAnn, 0, 1)});
   ASSERT_TRUE(known_after(3 * expiry));
@@ -192,17 +193,17 @@ TEST_F(LogTransactionTest, ALogThatStartsWithinATransactionLearnsNumbersAndHides
   Write({CommitOf(PairOf(2, 3), 7), DataOf(kAnn, 0, 1), DataOf(kAnn, 1, 1), AbortOf(kAnn, 1),
          DataOf(PairOf(2, 4), 0, 8)});
   const std::vector<std::string> rest = BatchesOf(h_, Offset(2));
-  const ProducerPage page = log().ProducersPast(kNoProducerId, Offset(2));
+  const ProducerPage page = log().producers().ProducersPast(kNoProducerId, Offset(2));
   const auto run = [this](MaintenanceJob job) {
     job.Run();
     return log().FinishMaintenance(std::move(job));
   };
   ASSERT_TRUE(run(*log().ResetTo(Offset(2), h_.now, Cause::kElsewhere)).ok());
-  EXPECT_FALSE(log().has_open_transactions());
-  ASSERT_TRUE(log().LearnProducers(page.producers).ok());
-  ASSERT_TRUE(run(log().KeepProducers()).ok());
+  EXPECT_FALSE(log().producers().has_open_transactions());
+  ASSERT_TRUE(log().producers().LearnProducers(page.producers).ok());
+  ASSERT_TRUE(run(log().producers().KeepProducers()).ok());
   Crash();
-  EXPECT_EQ(log().DescribeProducers().at(1).producer, PairOf(2, 3));
+  EXPECT_EQ(log().producers().DescribeProducers().at(1).producer, PairOf(2, 3));
   EXPECT_EQ(Write({CommitOf(PairOf(2, 3), 7)}), "duplicate of 0");
   ASSERT_TRUE(h_.AppendCopies(rest).ok());
   EXPECT_EQ(Stable(3), 2);
@@ -262,7 +263,8 @@ TEST_F(LogTransactionTest, AFollowerCanDeleteATransactionBeforeItHasTheMarker) {
   Write({DataOf(kAnn, 0, 1), DataOf(kBob, 0, 1), DataOf(kBob, 1, 1)});
   ASSERT_TRUE(h_.DeleteRecords(Offset(2)).ok());
   for (int start = 0; start < 2; ++start) {
-    EXPECT_EQ(log().OpenTransactions(), (std::vector<OpenTransaction>{{kBob, Offset(1)}}));
+    EXPECT_EQ(log().producers().OpenTransactions(),
+              (std::vector<OpenTransaction>{{kBob, Offset(1)}}));
     EXPECT_EQ(log().LastStable(Offset(3)), (StableEnd{Offset(2), kBob.id}));
     Crash();
   }

@@ -71,7 +71,7 @@ TEST(UncacheTest, AScrubReadsEachSegmentFromTheDisk) {
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(harness.Append(BatchSpec()).ok());
   ASSERT_TRUE(harness.DeleteRecords(Offset(1)).ok());
   for (const int64_t from : {1, 2, 3}) {
-    MaintenanceJob step = harness.log().TakeScrub(Offset(from), Offset(4), 1, 0).value();
+    MaintenanceJob step = harness.log().damage().TakeScrub(Offset(from), Offset(4), 1, 0).value();
     step.Run();
     ASSERT_TRUE(harness.log().FinishMaintenance(std::move(step)).ok());
     EXPECT_EQ(watch.uncached, static_cast<uint64_t>(harness.log().stats().size_bytes));

@@ -65,7 +65,7 @@ TEST_F(CompactedCopyTest, AFollowerStartsOverOnlyWhenTheLeaderIsWhole) {
   pair_.Write("a", std::nullopt);
   for (int i = 0; i < 8; ++i) pair_.Write("b", "value");
   pair_.Run(20);
-  ASSERT_GT(pair_.core(kFirst).log()->tombstones_complete_from(), Offset(6));
+  ASSERT_GT(pair_.core(kFirst).log()->compactor().tombstones_complete_from(), Offset(6));
   Rot(40);
   pair_.Connect(true);
   pair_.Run(30);
@@ -82,7 +82,7 @@ TEST_F(CompactedCopyTest, AnOlderCopyOfAFollowerThatHasStartedOverBringsNoKeyBac
   pair_.Write("a", std::nullopt);
   for (int i = 0; i < 8; ++i) pair_.Write("b", "value");
   pair_.Run(20);
-  ASSERT_GT(pair_.core(kFirst).log()->tombstones_complete_from(), Offset(6));
+  ASSERT_GT(pair_.core(kFirst).log()->compactor().tombstones_complete_from(), Offset(6));
   pair_.Connect(true);
   pair_.Run(30);
   ASSERT_EQ(pair_.ValuesOf(kSecond), pair_.ValuesOf(kFirst));
@@ -107,9 +107,9 @@ TEST_F(CompactedCopyTest, AWriteTableKeepsTheRecordsOfTwoMinutesWhateverTheWallC
   pair_.RestartBoth(config_, [this] { pair_.SetWallClockAhead(3'600'000); });
   pair_.Lead(kFirst, /*both=*/true);
   pair_.Run(115, seconds(1));
-  EXPECT_FALSE(pair_.core(kSecond).log()->is_compacted());
+  EXPECT_FALSE(pair_.core(kSecond).log()->compactor().is_compacted());
   pair_.Run(20, seconds(1));
-  EXPECT_TRUE(pair_.core(kSecond).log()->is_compacted());
+  EXPECT_TRUE(pair_.core(kSecond).log()->compactor().is_compacted());
 }
 
 }  // namespace

@@ -68,26 +68,6 @@ TEST_F(CompactedDamageTest, ALeaderMakesWayForAWholeLogWhoseBatchesDoNotFit) {
   EXPECT_FALSE(IsKept(kFirst));
 }
 
-// The log doesn't know the epochs within a hole that it has accepted, so it asks for the wrong one.
-TEST_F(CompactedDamageTest, ALeaderMakesWayForALogThatHasTheOffsetInAnotherEpoch) {
-  CompactTheFirst();
-  HarmTheFirst();
-  pair_.Connect(false);
-  pair_.other_is_eligible = true;
-  pair_.Lead(kFirst);
-  Read(0).IgnoreError();
-  ASSERT_TRUE(IsKept(kFirst));
-  const storage::PartitionLog& other = *pair_.core(kSecond).log();
-  for (uint64_t session = 0; session < 100; ++session) {
-    const BatchAnswer missing{.session = session,
-                              .verdict = BatchAnswer::Verdict::kMissing,
-                              .end = {other.last_epoch(), other.end()}};
-    pair_.core(kFirst).OnBatchAnswer(kSecond, missing, pair_.now());
-  }
-  pair_.Settle();
-  EXPECT_FALSE(IsKept(kFirst));
-}
-
 // No broker remembers whether the newest record was acknowledged.
 class NewestRecordTest : public CompactedDamageTest {
  protected:
@@ -117,9 +97,12 @@ TEST_F(NewestRecordTest, ALeaderMakesWayOnlyWhenAnotherLogHasIt) {
   Read(0).IgnoreError();
   pair_.Run(330);
   EXPECT_FALSE(IsKept(kFirst));
+  pair_.Lead(kNoBroker);
+  EXPECT_TRUE(ReportOf(kFirst).has_made_way) << "it's elected again and again";
 }
 
-TEST_F(NewestRecordTest, ACandidateWithoutASignOfLossNeedsNoCopyOfIt) {
+// It can have lost that record without a sign.
+TEST_F(NewestRecordTest, ACleanCandidateNeedsACopyOfItToo) {
   CompactTheFirst();
   AppendOnlyToTheFirst();
   RestartWithDamage([] {});
@@ -128,8 +111,8 @@ TEST_F(NewestRecordTest, ACandidateWithoutASignOfLossNeedsNoCopyOfIt) {
   pair_.Connect(true);
   Read(0).IgnoreError();
   pair_.Run(100);
-  EXPECT_FALSE(IsKept(kFirst));
-  EXPECT_FALSE(Has(kSecond, "keyB"));
+  ASSERT_FALSE(Has(kSecond, "keyB"));
+  EXPECT_TRUE(IsKept(kFirst));
 }
 
 TEST_F(NewestRecordTest, ALogThatHasMadeWayIsNoPlaceForIt) {
@@ -152,7 +135,7 @@ TEST_F(NewestRecordTest, ALogThatHasMadeWayIsNoPlaceForIt) {
   }
   pair_.Settle();
   EXPECT_TRUE(IsKept(kSecond));
-  EXPECT_TRUE(pair_.core(kSecond).log()->holes().empty()) << "it hasn't decided";
+  EXPECT_TRUE(pair_.core(kSecond).log()->damage().holes().empty()) << "it hasn't decided";
 }
 
 TEST_F(CompactedDamageTest, WritesGoOnIfNeitherLogIsWhole) {

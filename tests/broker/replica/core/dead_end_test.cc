@@ -33,8 +33,8 @@ TEST_F(DeadEndTest, ItStepsDownOnlyWhenTheRestIsSetAside) {
   Rot(kFirst, 10);
   pair_.holds_job = kFirst;
   pair_.Connect(true);
-  while (!pair_.disk(kFirst).Stat("aside").ok() && !HasFailure()) {
-    pair_.FinishHeldJob(/*holds_next=*/true);
+  for (int i = 0; i < 200 && !pair_.disk(kFirst).Stat("aside").ok(); ++i) {
+    pair_.has_held_job() ? pair_.FinishHeldJob(/*holds_next=*/true) : pair_.Run(1);
   }
   EXPECT_FALSE(ReportOf(kFirst).steps_down) << "the new epoch would cancel the cut";
   pair_.FinishHeldJob();
@@ -73,7 +73,24 @@ TEST_F(DeadEndTest, ACopyThatFailsIsRepeatedAfterAPause) {
   ExpectACutAfterAPause();
 }
 
-TEST_F(DeadEndTest, SoIsOneAtAHole) {
+TEST_F(DeadEndTest, ALeaderThatCannotCopyMakesWayForASuccessor) {
+  config_.min_insync_replicas = 2;
+  AppendOnlyToTheFirst();
+  pair_.RestartBoth(config_, [this] {
+    Rot(kFirst, 10);
+    const auto file = pair_.disk(kSecond).Open(path_, OpenMode::kReadWrite);
+    ASSERT_TRUE((*file)->WriteAt(10 * batch_bytes_, "a cut tail").ok());
+  });
+  BlockAside();
+  pair_.refusal = absl::OkStatus();
+  pair_.Connect(true);
+  pair_.Lead(kFirst);
+  pair_.Run(30);
+  EXPECT_TRUE(pair_.proposal.value().members.empty());
+  EXPECT_TRUE(pair_.core(kFirst).might_be_last_copy());
+}
+
+TEST_F(DeadEndTest, ACopyAtAHoleIsRepeatedAfterAPause) {
   AppendOnlyToTheFirst();
   pair_.RestartBoth(config_, [this] { Rot(kFirst, 10); });
   pair_.other_is_eligible = false;
@@ -127,7 +144,8 @@ TEST_F(DeadEndTest, ALeaderDoesNotWaitForAFollowerThatWaitsForItsVerification) {
   pair_.refusal = absl::OkStatus();
   pair_.Connect(true);
   pair_.Run(80);
-  EXPECT_FALSE(pair_.core(kFirst).log()->health().ok()) << "it has never made way";
+  EXPECT_EQ(pair_.core(kFirst).log()->end(), Offset(10));
+  EXPECT_TRUE(ReportOf(kFirst).steps_down);
 }
 
 }  // namespace

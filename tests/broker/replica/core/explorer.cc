@@ -1,10 +1,8 @@
 #include "tests/broker/replica/core/explorer.h"
 
 #include <algorithm>
-#include <deque>
 #include <functional>
 #include <map>
-#include <unordered_map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -449,39 +447,9 @@ std::vector<Step> Next(const World& world, const Bounds& bounds) {
 }
 
 Exploration Explore(const Bounds& bounds, size_t worlds_max) {
-  Exploration result;
-  struct Seen {
-    size_t parent;
-    std::string what;
-  };
-  std::vector<Seen> seen;
-  std::unordered_map<std::string, size_t> keys;
-  std::deque<std::pair<size_t, World>> open;
-  const auto visit = [&](World world, size_t parent, std::string what) {
-    if (!keys.emplace(world.Key(), seen.size()).second) return;
-    seen.push_back({parent, std::move(what)});
-    open.emplace_back(seen.size() - 1, std::move(world));
-  };
-  visit(Begin(bounds), 0, "");
-  while (!open.empty() && seen.size() < worlds_max && result.violation.empty()) {
-    const auto [index, world] = std::move(open.front());
-    open.pop_front();
-    for (Step& step : Next(world, bounds)) {
-      ++result.steps;
-      if (!step.after.violation.empty()) {
-        result.violation = step.after.violation;
-        result.story = {step.what};
-        for (size_t at = index; at != 0; at = seen[at].parent)
-          result.story.push_back(seen[at].what);
-        std::reverse(result.story.begin(), result.story.end());
-        break;
-      }
-      visit(std::move(step.after), index, std::move(step.what));
-    }
-  }
-  result.worlds = seen.size();
-  result.complete = open.empty();
-  return result;
+  return Search<World>().Run(
+      Begin(bounds), worlds_max, [&bounds](const World& world) { return Next(world, bounds); },
+      /*is_goal=*/[](const World&) { return true; });
 }
 
 }  // namespace catamaran::broker::explorer

@@ -13,6 +13,7 @@
 #include "broker/replica/core/in_sync.h"
 #include "metadata/image/image.h"
 #include "metadata/image/partition_rules.h"
+#include "tests/broker/replica/core/search.h"
 
 namespace catamaran::broker::explorer {
 
@@ -81,20 +82,10 @@ struct World {
 
 World Begin(const Bounds& bounds);
 
-struct Step {
-  std::string what;
-  World after;
-};
+using Step = StepTo<World>;
 // Everything that may happen next.
 std::vector<Step> Next(const World& world, const Bounds& bounds);
 
-struct Exploration {
-  size_t worlds = 0;
-  size_t steps = 0;
-  std::string violation;           // empty: none was found
-  std::vector<std::string> story;  // the steps that lead to it, as few as there can be
-  bool complete = false;           // every world within the bounds was seen
-};
 Exploration Explore(const Bounds& bounds, size_t worlds_max);
 
 }  // namespace catamaran::broker::explorer

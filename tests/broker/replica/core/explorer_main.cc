@@ -43,12 +43,5 @@ int main(int argc, char** argv) {
       return 2;
     }
   }
-  const Exploration found = Explore(bounds, static_cast<size_t>(worlds));
-  std::printf("%zu worlds, %zu steps, %s\n", found.worlds, found.steps,
-              found.complete ? "all there are" : "not all there are");
-  if (!found.violation.empty()) {
-    for (const std::string& step : found.story) std::printf("  %s\n", step.c_str());
-    std::printf("VIOLATION: %s\n", found.violation.c_str());
-  }
-  return found.violation.empty() ? 0 : 1;
+  return Explore(bounds, static_cast<size_t>(worlds)).Print();
 }

@@ -77,7 +77,7 @@ TEST_F(FedCopyTest, AnIntactFollowerCatchesUpWithADamagedLeader) {
   pair_.Connect(true);
   pair_.Run(30);
   EXPECT_EQ(LogOf(kSecond).end(), LogOf(kFirst).end());
-  EXPECT_EQ(LogOf(kSecond).as_fed_from(), Offset(0)) << "it has started over";
+  EXPECT_EQ(LogOf(kSecond).compactor().as_fed_from(), Offset(0)) << "it has started over";
 }
 
 TEST_F(FedCopyTest, BothRememberWithoutACheckpointThatOnlyTheSourceHasCompacted) {
@@ -90,20 +90,22 @@ TEST_F(FedCopyTest, BothRememberWithoutACheckpointThatOnlyTheSourceHasCompacted)
   for (BrokerId id : {kFirst, kSecond}) Compact(id, false);
   pair_.Lead(kSecond);
   for (BrokerId id : {kFirst, kSecond}) {
-    EXPECT_EQ(LogOf(id).tombstones_complete_from(), Offset(11)) << "readers must still be told";
-    EXPECT_LE(LogOf(id).as_fed_from(), Offset(6));
+    EXPECT_EQ(LogOf(id).compactor().tombstones_complete_from(), Offset(11))
+        << "readers must still be told";
+    EXPECT_LE(LogOf(id).compactor().as_fed_from(), Offset(6));
   }
 }
 
 // The new leader might lack a value without its tombstone, which the follower then has.
 TEST_F(FedCopyTest, AFollowerThatHasMissedAnUncleanElectionStartsOver) {
   FeedGap();
-  ASSERT_FALSE(LogOf(kSecond).is_compacted());
+  ASSERT_FALSE(LogOf(kSecond).compactor().is_compacted());
   pair_.LeadUncleanly(kFirst);
   pair_.Connect(true);
   pair_.Run(30);
   EXPECT_EQ(LogOf(kSecond).end(), LogOf(kFirst).end());
-  EXPECT_GT(LogOf(kSecond).as_fed_from(), Offset(0)) << "it lacks the leader's compacted batches";
+  EXPECT_GT(LogOf(kSecond).compactor().as_fed_from(), Offset(0))
+      << "it lacks the leader's compacted batches";
 }
 
 TEST_F(FedCopyTest, AFollowerStillStartsOverForATombstoneThatAReplicaHasRemoved) {
@@ -112,7 +114,7 @@ TEST_F(FedCopyTest, AFollowerStillStartsOverForATombstoneThatAReplicaHasRemoved)
   config_.log.delete_retention_ms = 0;
   Compact(kFirst, true);
   pair_.Run(20);
-  const Offset removed_before = LogOf(kFirst).tombstones_complete_from();
+  const Offset removed_before = LogOf(kFirst).compactor().tombstones_complete_from();
   ASSERT_GT(removed_before, Offset(6));
   Compact(kFirst, false);
   FeedGap();
@@ -120,8 +122,9 @@ TEST_F(FedCopyTest, AFollowerStillStartsOverForATombstoneThatAReplicaHasRemoved)
   pair_.Run(30);
   EXPECT_FALSE(pair_.ValuesOf(kSecond).contains("a"));
   EXPECT_EQ(LogOf(kSecond).end(), LogOf(kFirst).end());
-  EXPECT_GE(LogOf(kSecond).as_fed_from(), removed_before) << "it must do the same as a leader";
-  EXPECT_LT(LogOf(kSecond).as_fed_from(), LogOf(kSecond).end());
+  EXPECT_GE(LogOf(kSecond).compactor().as_fed_from(), removed_before)
+      << "it must do the same as a leader";
+  EXPECT_LT(LogOf(kSecond).compactor().as_fed_from(), LogOf(kSecond).end());
 }
 
 }  // namespace

@@ -256,7 +256,7 @@ TEST_F(IntactCopyTest, NothingBeforeAHoleBetweenTwoEpochsCountsAsCommitted) {
     Rot(kFirst, 10);
   });
   pair_.Lead(kFirst);
-  ASSERT_EQ(pair_.core(kFirst).log()->holes().size(), 1u);
+  ASSERT_EQ(pair_.core(kFirst).log()->damage().holes().size(), 1u);
   EXPECT_EQ(pair_.core(kFirst).view().high_watermark, Offset(0)) << "they might be an older copy's";
   pair_.Connect(true);
   EXPECT_EQ(pair_.core(kFirst).view().high_watermark, Offset(12));
@@ -277,47 +277,19 @@ TEST_F(IntactCopyTest, BatchesThatACutLogLacksStayReadableOrAreKeptAside) {
   EXPECT_TRUE(Has(kFirst, "keyB")) << "it might have been acknowledged";
 }
 
-TEST_F(IntactCopyTest, ALeaderThatHasMadeWaySaysSoAndItsLogIsKeptAside) {
+TEST_F(IntactCopyTest, ALeaderEndsItsLogAtABatchThatOnlyItHadAndKeepsTheRestAside) {
   AppendOnlyToTheFirst();
   pair_.remembers = false;
   pair_.RestartBoth(config_, [this] { Rot(kSecond, 9); });
   pair_.Lead(kFirst);
   Rot(kFirst, 10);
-  pair_.refusal = absl::OkStatus();
   pair_.Connect(true);
   pair_.Run(70);
-  ASSERT_TRUE(pair_.proposal.value().members.empty());
-  pair_.Lead(kNoBroker);
-  EXPECT_TRUE(ReportOf(kFirst).has_made_way) << "it's elected again and again";
-  pair_.failures_expected = 100;
-  pair_.Lead(kSecond);
-  pair_.Run(30);
+  const auto report = ReportOf(kFirst);
+  EXPECT_TRUE(report.steps_down && report.is_cut);
+  EXPECT_EQ(report.end, Offset(10));
   EXPECT_TRUE(Has(kFirst, "keyB")) << "it might have been acknowledged";
   EXPECT_TRUE(pair_.kept_in_doubt > 0 && pair_.kept_as_lost == 0) << "no loss is known";
-}
-
-TEST_F(IntactCopyTest, ALeaderMakesWayOnlyWhenTheBatchesBeforeItsDamageAreCopied) {
-  pair_.Connect(false);
-  pair_.other_is_eligible = true;
-  for (int i = 0; i < 60; ++i) {
-    pair_.Produce("key", std::string(100'000, 'x'), [](auto) {});
-    pair_.Run(1);
-  }
-  pair_.Produce("last", "value", [](auto) {});
-  pair_.Run(1);
-  pair_.remembers = false;
-  pair_.RestartBoth(config_, [this] { Rot(kSecond, 9); });
-  pair_.Lead(kFirst);
-  const auto [path, at] = Find(kFirst, "last").value();
-  ASSERT_TRUE(pair_.disk(kFirst).FlipBit(path, at, 0));
-  storage::DropCaches();
-  pair_.Scrub(kFirst);
-  pair_.far_apart = true;
-  pair_.refusal = absl::OkStatus();
-  pair_.Connect(true);
-  pair_.Run(300);
-  EXPECT_FALSE(pair_.core(kFirst).log()->health().ok()) << "it has never made way";
-  EXPECT_EQ(pair_.core(kSecond).log()->end(), Offset(70));
 }
 
 TEST_F(IntactCopyTest, ALeaderWaitsForNoAbsentReplicaIfASoundCandidateLacksItsHole) {
@@ -339,7 +311,7 @@ TEST_F(IntactCopyTest, AFilledHoleStaysAboveTheHighWatermarkIfTheReloadFails) {
   pair_.failures_expected = 1;
   pair_.Connect(true);
   pair_.Run(10);
-  ASSERT_EQ(pair_.core(kFirst).log()->holes().at(0).from, Offset(4));
+  ASSERT_EQ(pair_.core(kFirst).log()->damage().holes().at(0).from, Offset(4));
   EXPECT_EQ(pair_.core(kFirst).view().high_watermark, Offset(3));
 }
 
@@ -515,19 +487,13 @@ TEST_F(IntactCopyTest, DamageThatWasRepairedLaterDelaysNoRebuild) {
   EXPECT_TRUE(pair_.core(kSecond).needs_rebuild());
 }
 
-TEST_F(IntactCopyTest, AnotherReplicaReportsTheBatchesBehindItsGapOnlyIfCandidatesStay) {
+TEST_F(IntactCopyTest, AReplicaReportsItsGapAndTheBatchesBehindIt) {
   RestartWithAGap([] {});
-  pair_.Lead(kNoBroker);  // the first is eligible
-  EXPECT_EQ(ReportOf(kFirst).end, Offset(10));
   pair_.other_is_eligible = false;
   pair_.Lead(kNoBroker);
   const auto report = ReportOf(kFirst);
-  EXPECT_EQ(report.end, Offset(6));
-  EXPECT_TRUE(report.is_cut && !report.is_damaged);
-  config_.min_insync_replicas = 2;
-  pair_.Configure(config_);
-  pair_.Lead(kNoBroker);
-  EXPECT_EQ(ReportOf(kFirst).end, Offset(10));
+  EXPECT_TRUE(report.is_cut && report.is_damaged);
+  EXPECT_EQ(report.end, Offset(10));
 }
 
 TEST_F(IntactCopyTest, AReportClaimsNoEpochWithinAHole) {

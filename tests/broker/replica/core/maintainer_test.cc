@@ -12,7 +12,7 @@ TEST(MaintainerTest, ALogWithACheckpointInEveryTurnIsCompactedToo) {
     }
     pair.Run(1);
   }
-  EXPECT_TRUE(pair.core(kFirst).log()->is_compacted());
+  EXPECT_TRUE(pair.core(kFirst).log()->compactor().is_compacted());
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ TEST_F(OlderFileTest, ALaterCheckpointShowsThatItsLastBatchWasReplaced) {
   Restore(/*keeps_history=*/true, [] {});
   pair_.Connect(false);
   pair_.Lead(kFirst);
-  ASSERT_TRUE(pair_.core(kFirst).log()->holes().empty());
+  ASSERT_TRUE(pair_.core(kFirst).log()->damage().holes().empty());
   EXPECT_NE(Read(10), absl::OkStatus());
   pair_.Connect(true);
   pair_.Run(50);

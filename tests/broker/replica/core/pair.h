@@ -213,7 +213,8 @@ class Pair {
   // As if its log were damaged, and no batch of the other replica had fitted into it.
   void GiveUp(BrokerId id) {
     const_cast<storage::PartitionLog*>(core(id).log())
-        ->ReportCorruption(MakeError(Reason::kCorruptLog, "damaged"));
+        ->damage()
+        .ReportCorruption(MakeError(Reason::kCorruptLog, "damaged"));
   }
   bool other_is_eligible = false;         // while it isn't in sync
   std::vector<BrokerId> absent;           // further replicas, which never answer

@@ -29,7 +29,7 @@ TEST(ReplicaCompactionTest, ALateFollowerDoesNotBringBackWhatWasDeleted) {
   pair.Connect(false);
   pair.Write("k", std::nullopt);
   ForgetDeletions(pair);
-  ASSERT_GE(pair.core(kFirst).log()->tombstones_complete_from(), Offset(3))
+  ASSERT_GE(pair.core(kFirst).log()->compactor().tombstones_complete_from(), Offset(3))
       << "the tombstone is still there";
   ASSERT_EQ(pair.ValuesOf(kSecond).count("k"), 1u);
   pair.Connect(true);
@@ -142,10 +142,10 @@ TEST(ReplicaCompactionTest, DeletionsStayWithoutAConfirmedClock) {
   pair.Write("k", "old");
   pair.Write("k", std::nullopt);
   ForgetDeletions(pair);
-  EXPECT_EQ(pair.core(kFirst).log()->tombstones_complete_from(), Offset(0));
+  EXPECT_EQ(pair.core(kFirst).log()->compactor().tombstones_complete_from(), Offset(0));
   pair.ConfirmClock(true);
   ForgetDeletions(pair);
-  EXPECT_GE(pair.core(kFirst).log()->tombstones_complete_from(), Offset(2));
+  EXPECT_GE(pair.core(kFirst).log()->compactor().tombstones_complete_from(), Offset(2));
 }
 
 TEST(ReplicaCompactionTest, NoStepStartsDuringADelay) {
@@ -154,8 +154,8 @@ TEST(ReplicaCompactionTest, NoStepStartsDuringADelay) {
   pair.core(kFirst).DelayCompaction(kNever);
   pair.Write("k", "new");
   ForgetDeletions(pair);
-  EXPECT_FALSE(pair.core(kFirst).log()->is_compacted());
-  EXPECT_TRUE(pair.core(kSecond).log()->is_compacted());
+  EXPECT_FALSE(pair.core(kFirst).log()->compactor().is_compacted());
+  EXPECT_TRUE(pair.core(kSecond).log()->compactor().is_compacted());
 }
 
 // Who was told to begin anew and never heard of it has to be told again.
@@ -166,7 +166,7 @@ TEST(ReplicaCompactionTest, ALostAnswerDoesNotBringBackWhatWasDeleted) {
   pair.Connect(false);
   pair.Write("k", std::nullopt);
   ForgetDeletions(pair);
-  ASSERT_GE(pair.core(kFirst).log()->tombstones_complete_from(), Offset(2))
+  ASSERT_GE(pair.core(kFirst).log()->compactor().tombstones_complete_from(), Offset(2))
       << "the tombstone is still there";
   pair.answers_lost = 1;
   pair.Connect(true);
@@ -199,11 +199,11 @@ TEST(ReplicaCompactionTest, ADeletionThatIsForgottenBelowAHoleCounts) {
   pair.ConnectForOneMessage();
   ASSERT_EQ(pair.ValuesOf(kSecond).count("k"), 1u);
   pair.Run(50);
-  ASSERT_EQ(pair.core(kFirst).log()->tombstones_complete_from(), Offset(0))
+  ASSERT_EQ(pair.core(kFirst).log()->compactor().tombstones_complete_from(), Offset(0))
       << "a deletion has gone already";
   pair.Connect(true);
   pair.Run(20);
-  ASSERT_GT(pair.core(kSecond).log()->tombstones_complete_from(), Offset(8))
+  ASSERT_GT(pair.core(kSecond).log()->compactor().tombstones_complete_from(), Offset(8))
       << "it has copied no hole";
 
   pair.Connect(false);
@@ -234,8 +234,8 @@ TEST(ReplicaCompactionTest, WhatAFollowerHasYetToCopyStaysTold) {
     pair.Write("end" + std::to_string(i), std::string(200, 'e'));
     pair.Run(10);
   }
-  EXPECT_GT(pair.core(kFirst).log()->tombstones_complete_from(), Offset(0));
-  EXPECT_GT(pair.core(kSecond).log()->tombstones_complete_from(), Offset(0))
+  EXPECT_GT(pair.core(kFirst).log()->compactor().tombstones_complete_from(), Offset(0));
+  EXPECT_GT(pair.core(kSecond).log()->compactor().tombstones_complete_from(), Offset(0))
       << "each compacts its own";
   EXPECT_EQ(pair.ValuesOf(kSecond), pair.ValuesOf(kFirst));
 }

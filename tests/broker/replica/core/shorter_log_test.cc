@@ -33,7 +33,7 @@ TEST_F(ShorterLogTest, ItFillsTheHoleIfItsRemainsAgree) {
   Harm(9, [this] { RemoveHistory(kFirst); });
   pair_.holds_job = kFirst;
   pair_.Lead(kFirst);
-  EXPECT_FALSE(pair_.core(kFirst).log()->holes().empty()) << "it was accepted as lost";
+  EXPECT_FALSE(pair_.core(kFirst).log()->damage().holes().empty()) << "it was accepted as lost";
   pair_.FinishHeldJob();
   pair_.Run(5);
   EXPECT_EQ(Read(9), absl::OkStatus());
@@ -53,14 +53,33 @@ TEST_F(ShorterLogTest, ItFillsAHoleThatHasAnEpochOfItsOwn) {
   EXPECT_TRUE(Has(kSecond, "keyB"));
 }
 
-TEST_F(ShorterLogTest, ItFillsACommittedHoleWithoutAnyProof) {
+TEST_F(ShorterLogTest, TheNextSealNamesTheEpochOfAHoleWithoutRemains) {
   WriteInAnEpochOfItsOwn();
-  pair_.failures_expected = 1;  // the first try asks for a proof
   Restart(10, [this] {
     Zero(kFirst, 10, 11);
     RemoveHistory(kFirst);
   });
   EXPECT_EQ(Read(10), absl::OkStatus());
+}
+
+// The next seal names only the later epoch.
+TEST_F(ShorterLogTest, OnlyTheRemainsProveTheEarlierOfTwoEpochsInAHole) {
+  Restart(9, [this] {
+    Rot(kFirst, 10);
+    RemoveHistory(kFirst);
+  });
+  EXPECT_EQ(Read(9), absl::OkStatus());
+}
+
+TEST_F(ShorterLogTest, ABatchThatNothingProvesFillsNoHoleAndIsSetAside) {
+  pair_.failures_expected = 1;  // the job that looks for a proof
+  Restart(9, [this] {
+    Zero(kFirst, 9, 11);
+    RemoveHistory(kFirst);
+  });
+  EXPECT_FALSE(Has(kFirst, "key9"));
+  EXPECT_EQ(pair_.core(kSecond).log()->end(), Offset(9));
+  EXPECT_TRUE(Has(kSecond, "key9")) << "it might be the missing batch";
 }
 
 TEST_F(ShorterLogTest, ABatchThatTheHistoryShowsAsReplacedFillsNothing) {
@@ -95,7 +114,7 @@ TEST_F(ShorterLogTest, ALaterEpochDoesNotOverrideTheHistory) {
 }
 
 // The first has "last" at the offset 10, and then a hole. The second has an earlier epoch there.
-TEST_F(ShorterLogTest, BatchesThatAGuessOverrulesAreSetAside) {
+TEST_F(ShorterLogTest, BatchesBehindOneThatWasReplacedFillNothing) {
   pair_.Lead(kSecond, /*both=*/true);
   pair_.Connect(false);
   for (const char* key : {"lost", "gone"}) {
@@ -111,8 +130,8 @@ TEST_F(ShorterLogTest, BatchesThatAGuessOverrulesAreSetAside) {
     ASSERT_TRUE(WriteFileAtomically(pair_.disk(kSecond), path_, older).ok());
   });
   EXPECT_FALSE(Has(kFirst, "gone"));
-  EXPECT_LT(pair_.core(kSecond).log()->end(), Offset(12));
-  EXPECT_TRUE(Has(kSecond, "gone")) << "the guess could have been wrong";
+  EXPECT_FALSE(Has(kSecond, "gone"));
+  EXPECT_EQ(ReasonOf(Read(11)), Reason::kCorruptLog);
 }
 
 TEST_F(IntactCopyTest, AReplicaThatGetsItsBatchBackAfterItsRefusalIsAskedAgain) {

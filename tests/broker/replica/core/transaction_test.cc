@@ -116,7 +116,7 @@ TEST_F(ReplicaTransactionTest, ATruncatedMarkerLeavesItsTransactionOpen) {
   Send(kFirst, AbortOf(kWriter, 1));
   pair_.Lead(kSecond, /*both=*/true);
   pair_.Connect(true);
-  EXPECT_TRUE(pair_.core(kFirst).log()->HasOpenTransaction(kWriter.id));
+  EXPECT_TRUE(pair_.core(kFirst).log()->producers().HasOpenTransaction(kWriter.id));
   EXPECT_TRUE(Send(kSecond, CommitOf(kWriter, 1)).ok());
   EXPECT_EQ(Committed(kFirst), Offsets{0});
 }

@@ -1,5 +1,5 @@
-// PartitionLog: passes its knowledge of idempotent producers to another replica's log, and takes
-// over that of another one.
+#include "storage/log/log_producers.h"
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -17,10 +17,55 @@ constexpr size_t kProducersKnownMax = 2 * kProducersPerPartitionMax;
 
 }  // namespace
 
-bool PartitionLog::lacks_producers() const { return impl_->state.lacks_producers; }
-void PartitionLog::TrustProducers() { impl_->state.lacks_producers = false; }
+bool LogProducers::KnowsProducer(ProducerId id) const {
+  return impl_->state.producers.contains(id);
+}
 
-ProducerPage PartitionLog::ProducersPast(ProducerId after, Offset end) const {
+std::string LogProducers::EncodeProducerState() const {
+  ProducerMap timeless = impl_->state.producers;
+  for (auto& [id, entry] : timeless) entry.last_seen = TimestampMs(0);
+  std::string out;
+  EncodeProducers(timeless, &out);
+  return out;
+}
+
+bool LogProducers::has_open_transactions() const {
+  return !impl_->state.transactions.open().empty();
+}
+
+bool LogProducers::HasOpenTransaction(ProducerId id) const {
+  const auto it = impl_->state.producers.find(id);
+  return it != impl_->state.producers.end() && it->second.is_open();
+}
+
+std::vector<OpenTransaction> LogProducers::OpenTransactions() const {
+  std::vector<OpenTransaction> open;
+  for (const auto& [first_offset, id] : impl_->state.transactions.open()) {
+    open.push_back({{id, impl_->state.producers.at(id).epoch}, first_offset});
+  }
+  return open;
+}
+
+std::vector<ProducerDescription> LogProducers::DescribeProducers() const {
+  std::vector<ProducerDescription> described;
+  for (const auto& [id, entry] : impl_->state.producers) {
+    ProducerDescription& producer = described.emplace_back();
+    producer.producer = {id, entry.epoch};
+    if (entry.batch_count > 0) producer.last_sequence = entry.last_batch()->last_sequence;
+    producer.last_seen = entry.last_seen == kUndated ? kNoTimestamp : entry.last_seen;
+    if (entry.is_open()) producer.open_from = entry.open_from;
+  }
+  std::sort(described.begin(), described.end(),
+            [](const auto& a, const auto& b) { return a.producer < b.producer; });
+  return described;
+}
+
+// ---- handing over ----
+
+bool LogProducers::lacks_producers() const { return impl_->state.lacks_producers; }
+void LogProducers::TrustProducers() { impl_->state.lacks_producers = false; }
+
+ProducerPage LogProducers::ProducersPast(ProducerId after, Offset end) const {
   const ProducerMap& producers = impl_->state.producers;
   std::vector<ProducerId> ids;
   for (const auto& [id, entry] : producers) {
@@ -42,7 +87,7 @@ ProducerPage PartitionLog::ProducersPast(ProducerId after, Offset end) const {
   return page;
 }
 
-absl::Status PartitionLog::LearnProducers(std::string_view producers) {
+absl::Status LogProducers::LearnProducers(std::string_view producers) {
   ByteReader reader(producers);
   CATAMARAN_ASSIGN_OR_RETURN(const ProducerMap told, DecodeProducers(&reader));
   ProducerMap& known = impl_->state.producers;
@@ -60,8 +105,8 @@ absl::Status PartitionLog::LearnProducers(std::string_view producers) {
   return absl::OkStatus();
 }
 
-MaintenanceJob PartitionLog::KeepProducers() {
-  Impl& impl = *impl_;
+MaintenanceJob LogProducers::KeepProducers() {
+  LogImpl& impl = *impl_;
   CATAMARAN_CHECK(!impl.maintenance_in_flight, "producers are kept while it's busy");
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kCheckpoint);
