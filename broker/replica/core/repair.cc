@@ -81,16 +81,15 @@ void Repair::Inquire() {
 // A replica that has the request's epoch has had the same leader's log up to there. So its batches
 // are the right ones, also those of earlier epochs.
 BatchRequest Repair::MakeRequest() const {
-  using Need = BatchRequest::Need;
   const Offset from = wanted();
   const LeaderEpoch epoch = log().EpochAt(from);
   BatchRequest request{.from = from,
                        .mark = {epoch, std::max(from + 1, log().EndOfEpoch(epoch).start_offset)}};
-  if (hole() != nullptr || replica_.is_compacted()) request.need = Need::kAnyForm;
+  if (hole() != nullptr || replica_.is_compacted()) request.need = BatchRequest::Need::kAnyForm;
   if (hole() == nullptr) return request;
   request.mark.end = std::min(request.mark.end, hole()->to);
   if (hole()->is_named) return request;
-  if (replica_.leading()) request.need = Need::kCommitted;
+  if (replica_.leading()) request.need = BatchRequest::Need::kCommitted;
   // The log knows the epoch before the hole only if it has loaded the batch there.
   const bool follows_loaded = hole_ == 0 && last_written_ < Offset(0) && from == hole()->from;
   if (follows_loaded) request.epoch_before = log().EpochAt(from - 1);

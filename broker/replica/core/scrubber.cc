@@ -300,17 +300,16 @@ bool Scrubber::ContinueRepair() {
 // Another replica that has lost this batch, too, might have the next ones. Returns whether the pass
 // goes on to them.
 bool Scrubber::SkipLostPlace(bool is_certain) {
-  using Verdict = BatchAnswer::Verdict;
   const storage::ScrubResult& damage = pass_->repair.damage();
   const Inquiry& inquiry = pass_->repair.inquiry();
-  const bool goes_on = is_certain && inquiry.HasRefusal(Verdict::kDamaged) &&
+  const bool goes_on = is_certain && inquiry.HasRefusal(BatchAnswer::Verdict::kDamaged) &&
                        !replica_.is_compacted() && pass_->lost_places < kLostPlacesMax;
   const Offset at = damage.wanted();
   const Offset next = at > damage.next ? at : std::min(damage.following, inquiry.damaged_to());
   known_.NoteLost({.from = damage.next,
                    .to = goes_on ? next - 1 : std::max(at, pass_->begin),
                    .is_certain = is_certain,
-                   .might_be_elsewhere = inquiry.HasRefusal(Verdict::kCompacted) ||
+                   .might_be_elsewhere = inquiry.HasRefusal(BatchAnswer::Verdict::kCompacted) ||
                                          (replica_.is_compacted() && !is_certain)});
   if (pass_->lost_places++ == 0) pass_->first_lost = damage.next;
   pass_->from = std::max(pass_->from, next);

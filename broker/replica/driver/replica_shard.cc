@@ -469,8 +469,13 @@ void ReplicaShard::Maintain(const ReplicaRef& replica, const Times& now) {
   Drain(replica);
   CountSizes(*replica);
   // A log with damage might lack what it seems to have.
-  if (was_idle && !replica->core.suspects_damage())
-    losses_->Compare(*replica->core.log(), replica->core.is_replicated());
+  if (was_idle && !replica->core.suspects_damage()) {
+    // Only then was each acknowledged record synced on another disk, too.
+    const ReplicaConfig& config = replica->core.config();
+    const bool is_replicated = replica->core.is_replicated() && config.log.keeps_behind_breaks &&
+                               config.min_insync_replicas > 1;
+    losses_->Compare(*replica->core.log(), is_replicated);
+  }
   // Records that wait for compaction count for its lag in every round.
   if (was_idle && replica->core.is_idle() && replica->dirty_bytes == 0) maintenance_.Rest(*replica);
 }

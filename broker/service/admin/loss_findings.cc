@@ -197,7 +197,7 @@ void AddMissing(const Losses::View& losses, const metadata::MetadataImage& image
     finding.message = Cat("Broker ", self.value(), " has set aside ", Enumerated(items),
                           ". The partitions lack no record that is known to be committed.");
     finding.action =
-        "This broker's files were damaged, so check its disk. On its machine, 'catamarand aside "
+        "If this broker's files were damaged, check its disk. On its machine, 'catamarand aside "
         "list DATA_DIRECTORY' shows what was kept, and 'catamarand inspect-log' reads it. Then run "
         "'catamarand aside confirm DATA_DIRECTORY'.";
     return;

@@ -265,14 +265,14 @@ class Player {
     if (world_.options.beyond_limits) return nullptr;
     for (const Copies& copies : left) {
       if (setting_.compacts && !copies.HasWholeCandidate())
-        return "limit 3: the last whole compacted log";
+        return "limit 4: the last whole compacted log";
       if (copies.MightNotJoinEpochs())
-        return "limit 5: the erased end of an epoch without a history";
+        return "limit 3: the erased end of an epoch without a history";
       if (copies.MightResumeWithoutSign(cluster_.running()))
         return "limit 1: a loss without a sign during an absence";
     }
     if (MightAwaitLogThatDoesNotOpen(blow))
-      return "limit 4: a sign of loss beside a log that doesn't open";
+      return "limit 5: a sign of loss beside a log that doesn't open";
     return FindLimit(blow);
   }
 

@@ -74,7 +74,7 @@ bool MightLoseLastProofOfOwner(const Blow& blow) {
 }  // namespace
 
 const char* FindLimit(const Blow& blow) {
-  if (MightAppendIntoBadSector(blow)) return "limit 4: a bad sector that appends must write into";
+  if (MightAppendIntoBadSector(blow)) return "limit 5: a bad sector that appends must write into";
   return nullptr;
 }
 
