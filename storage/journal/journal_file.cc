@@ -114,6 +114,10 @@ class JournalReplay {
     for (uint64_t at = 0; at < file.size();) {
       const auto body = JournalRecordAt(std::string_view(file).substr(at), id);
       if (!body.has_value()) {
+        // A record is begun only once the one before it is synced. So that one isn't torn.
+        const bool has_id = at + kFrameHeaderBytes + kJournalIdBytes <= file.size() &&
+                            LoadBigEndian<uint64_t>(&file[at + kFrameHeaderBytes]) == id;
+        doubts_all_ |= has_id && at != expected;
         at += kJournalBlockBytes;
         continue;
       }

@@ -90,6 +90,12 @@ TEST_F(JournalSignsTest, AWrongFirstNameInTheLastRecordLeavesASignInEveryLog) {
   EXPECT_EQ(SignsOf(damaged), "abci");
 }
 
+TEST_F(JournalSignsTest, TwoInvalidRecordsAtTheEndLeaveASignInEveryLog) {
+  std::string damaged = journal_;
+  for (const size_t at : {size_t{0}, kJournalBlockBytes}) damaged[at + kFrameHeaderBytes - 1] ^= 4;
+  EXPECT_EQ(SignsOf(damaged), "abci");
+}
+
 TEST_F(JournalSignsTest, OneWrongBitInTheLastRecordLeavesASignInEveryLog) {
   for (size_t bit = 0; bit < last_bytes_ * 8; ++bit) {
     std::string damaged = journal_;
