@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/aside_log.h"
@@ -50,6 +51,34 @@ absl::Status Outline(FileSystem& fs, AsideLog* kept) {
   return absl::OkStatus();
 }
 
+// Whether `copy` has no bytes that `original` lacks. A sector of zeros was never copied.
+absl::StatusOr<bool> IsPartOf(FileSystem& fs, const std::string& copy,
+                              const std::string& original) {
+  constexpr size_t kSectorBytes = 512;
+  PooledFile part(fs, copy), whole(fs, original);
+  CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, part.Size());
+  FileWindow parts(part, size), wholes(whole, whole.Size().value_or(0));
+  for (uint64_t at = 0; at < size; at += kSectorBytes) {
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string_view own, parts.At(at, kSectorBytes));
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string_view other, wholes.At(at, own.size()));
+    if (own != other && own.find_first_not_of('\0') != own.npos) return false;
+  }
+  return true;
+}
+
+// Whether `place` has something that must stay. The remains of an interrupted copy of the log
+// `name` needn't, unless that log has lost some of their bytes since.
+absl::StatusOr<bool> IsTaken(FileSystem& fs, const std::string& place, const std::string& name) {
+  const auto files = fs.List(place);
+  if (absl::IsNotFound(files.status())) return false;
+  CATAMARAN_RETURN_IF_ERROR(files.status());
+  return name == kMetadataDirectory || absl::c_any_of(*files, [&](const FileInfo& file) {
+           if (!file.name.ends_with(kLogSuffix)) return file.name == kTopicIdFile;
+           return !IsPartOf(fs, Cat(place, "/", file.name), Cat(name, "/", file.name))
+                       .value_or(false);
+         });
+}
+
 LeaderEpoch EpochOf(const std::vector<EpochStart>& epochs, Offset offset) {
   const auto after = std::upper_bound(
       epochs.begin(), epochs.end(), offset,
@@ -88,9 +117,7 @@ absl::StatusOr<std::string> MakePlaceAside(FileSystem& fs, const std::string& na
   for (int n = 0; n < kAsidePlacesMax; ++n) {
     const std::string parent = Cat(kAsideDirectory, "/", n);
     const std::string place = Cat(parent, "/", name);
-    CATAMARAN_ASSIGN_OR_RETURN(
-        const bool taken,
-        Exists(fs, name == kMetadataDirectory ? place : Cat(place, "/", kTopicIdFile)));
+    CATAMARAN_ASSIGN_OR_RETURN(const bool taken, IsTaken(fs, place, name));
     if (taken) continue;
     for (const std::string& directory : {std::string(kAsideDirectory), parent}) {
       CATAMARAN_RETURN_IF_ERROR(fs.MakeDirectory(directory));

@@ -41,7 +41,7 @@ struct Aside {
 absl::StatusOr<Aside> ListAside(FileSystem& fs);
 
 // The path for one more log with this name. Its parent exists. The path might have the remains of
-// an interrupted copy, which has no topic-id file.
+// an interrupted copy, which has no topic-id file, and no bytes that the log lacks.
 absl::StatusOr<std::string> MakePlaceAside(FileSystem& fs, const std::string& name);
 
 // The log contradicts its partition's in a way that epochs don't show. Once it's set aside, it's

@@ -172,7 +172,7 @@ inline constexpr size_t kCounterCount = 0
   X(kPartitionsUnreadable, "partitions_unreadable",                                               \
     "Partitions that this broker leads with records that are damaged on every replica")           \
   X(kDataAside, "committed_data_aside",                                                           \
-    "1 while this broker keeps committed data that the cluster lacks, until it is confirmed")     \
+    "1 while this broker keeps data aside that the cluster might lack, until it is confirmed")    \
   X(kLogBytes, "log_size_bytes", "Size of all open partition logs in bytes")                      \
   X(kReplicationLag, "replication_lag_records",                                                   \
     "Records by which followers lag behind this broker, for all partitions that it leads")        \

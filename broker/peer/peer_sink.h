@@ -29,7 +29,7 @@ class PeerSink {
   virtual ~PeerSink() = default;
   virtual void OnPeerMessages(PeerOrigin from, std::vector<PeerMessage> messages) = 0;
   // A part of a large message has arrived. Called a few times in a second at most.
-  virtual void OnPeerSending(BrokerId peer) = 0;
+  virtual void OnPeerSending(const PeerOrigin& peer) = 0;
   virtual void OnPeerReady(PeerOrigin leader) = 0;
   virtual void OnPeerLost(PeerOrigin peer) = 0;
 };

@@ -185,7 +185,7 @@ void ShardLinks::TellOfSending(Link& link) {
   if (!link.ready || link.heard < link.told_of_sending + kTellOfSendingEvery) return;
   link.told_of_sending = link.heard;
   OnShardsOf(link.peer.lane,
-             [peer = link.peer.broker](ShardLinks& shard) { shard.sink_->OnPeerSending(peer); });
+             [peer = link.peer](ShardLinks& shard) { shard.sink_->OnPeerSending(peer); });
 }
 
 void ShardLinks::Distribute(const LinkRef& link, std::vector<LinkMessage> messages) {

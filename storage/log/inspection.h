@@ -14,7 +14,7 @@
 
 namespace catamaran::storage {
 
-inline constexpr char kRivalFile[] = "rival";  // empty: see MarkAsRival()
+inline constexpr char kRivalFile[] = "rival";  // see MarkAsRival()
 
 struct InspectionHints {
   std::optional<TopicId> topic;  // both override what the files say

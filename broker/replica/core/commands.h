@@ -47,8 +47,9 @@ struct TierConfig {
   Duration upload_after{0};
 };
 
-// When a part of a large message has last arrived from each broker. One for each shard.
-using Arrivals = std::map<BrokerId, MonotonicTime>;
+// When a part of a large message has last arrived: by the broker that sends it, and by whether it
+// does so as a follower. One for each shard.
+using Arrivals = std::map<std::pair<BrokerId, bool>, MonotonicTime>;
 
 struct ReplicaConfig {
   storage::LogConfig log;
@@ -177,8 +178,9 @@ using OffsetReply = absl::AnyInvocable<void(absl::StatusOr<OffsetAnswer>)>;
 struct OffsetCommand {
   std::optional<TimestampMs> at_or_after;  // absent: only the bounds
   bool read_committed = true;
-  // True: the caller needs the high watermark; false: the log start offset. A new leader rejects
-  // the request (kLeaderUnknown) until it knows that offset for all in-sync replicas.
+  // True, or with a time: the caller needs the high watermark. Otherwise the log start offset. A
+  // new leader rejects the request (kLeaderUnknown) until it knows that offset for all in-sync
+  // replicas.
   bool wants_end = false;
   LeaderEpoch end_of = kNoLeaderEpoch;  // without a time: for OffsetAnswer::end_of_epoch
   bool wants_producers = false;         // without a time; without `wants_end`, also on a follower

@@ -140,9 +140,7 @@ void Follower::MaybeTruncate() {
 bool Follower::MustKeepAside() const {
   const Offset from = std::max(session_.agreement.next, log_.log_start());
   if (replica_.kept_aside_from.has_value() && *replica_.kept_aside_from <= from) return false;
-  const bool is_disputed = replica_.disputed.has_value() && from <= *replica_.disputed;
-  if ((replica_.might_be_last_copy || is_disputed || PrecedesRewind(replica_)) && from < log_.end())
-    return true;
+  if ((replica_.might_be_last_copy || PrecedesRewind(replica_)) && from < log_.end()) return true;
   // A log that starts over at a later offset, or for missed tombstones, is only behind.
   const bool is_behind = session_.agreement.next >= log_.log_start() || replica_.config.log.compact;
   if ((session_.agreement.reset && is_behind) || from >= replica_.high_watermark) return false;
@@ -169,7 +167,6 @@ void Follower::OnTruncated(const absl::Status& status) {
 void Follower::BeginCopying() {
   session_.phase = Phase::kCopying;
   replica_.kept_aside_from.reset();
-  replica_.disputed.reset();
 }
 
 // ---- fetching producer state ----

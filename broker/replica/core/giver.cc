@@ -94,16 +94,28 @@ void Giver::OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& 
     return Answer(asker, {.verdict = Verdict::kCutOff});
   }
   if (!replica_.serving() || replica_.truncating() || (is_follower && !replica_.leading())) return;
-  if (request.need == Need::kUnproven && request.from < replica_.log->end()) {
-    replica_.disputed = std::max(replica_.disputed.value_or(request.from), request.from);
-  }
   const std::variant<Offset, Verdict> found = FindRequested(replica_, request);
   if (const Offset* to = std::get_if<Offset>(&found)) return Read(asker, *to);
+  if (request.need == Need::kUnproven && !KeepAside(request.from)) return;
   // A follower gives up batches for a refusal, so it gets none while this log might still change.
   const bool is_settled = AsLeader(role_) != nullptr && !replica_.has_holes();
   const Verdict verdict = std::get<Verdict>(found);
   if (!is_follower || is_settled || verdict == Verdict::kDeleted)
     Answer(asker, {.verdict = verdict});
+}
+
+// The leader will have this log truncated, maybe after a restart of this broker. So the copy comes
+// before the answer.
+bool Giver::KeepAside(Offset from) {
+  storage::PartitionLog& log = *replica_.log;
+  if (std::max(from, log.log_start()) >= log.end()) return true;
+  if (replica_.writing() || replica_.maintaining()) return false;
+  const LogMark end{log.last_epoch(), log.end()};
+  if (copy_.has_value() && copy_->first <= from && copy_->second == end) return true;
+  if (replica_.now.mono < replica_.keep_aside_again) return false;
+  copy_ = {from, end};
+  replica_.StartJob(JobKind::kKeepAside, log.KeepAside(from));
+  return false;
 }
 
 bool Giver::IsOnItsWay(const Asker& asker) const {

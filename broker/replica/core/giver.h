@@ -2,11 +2,14 @@
 // has holes or was given up: every read verifies its batches.
 //
 // Invariant: it gives only batches that must be the same in the sender's log. It says that it lacks
-// them (kMissing) only if it shows no sign of loss. No answer means that it might help later.
+// them (kMissing) only if it shows no sign of loss. No answer means that it might help later. A
+// batch that the leader can't tell from the right one is aside before the leader goes on without
+// it.
 #pragma once
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "broker/replica/core/replica_state.h"
@@ -21,6 +24,7 @@ class Giver {
       : replica_(replica), role_(role), scrubber_(scrubber) {}
 
   void OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request);
+  void OnKeepAsideFailed() { copy_.reset(); }
 
  private:
   struct Asker {
@@ -29,6 +33,10 @@ class Giver {
     BatchRequest request;
   };
 
+  using Copy = std::pair<Offset, LogMark>;  // of a log's records: from there to its end
+
+  // True if the records from `from` on are aside. Otherwise it begins to copy them, if it can.
+  bool KeepAside(Offset from);
   void Read(const Asker& asker, Offset to);
   void OnRead(const Asker& asker, absl::StatusOr<storage::ReadResult> read);
   // Whether a large batch for this request is still being sent. The request is repeated meanwhile.
@@ -40,6 +48,7 @@ class Giver {
   Scrubber& scrubber_;
   // By the replica that has asked: the offset of the last large batch, and its memory.
   std::map<BrokerId, std::pair<Offset, std::weak_ptr<const void>>> large_answers_;
+  std::optional<Copy> copy_;  // the last one that it has begun to set aside
 };
 
 // `mark` is a place in another replica's log. Returns up to where both logs must have the same

@@ -12,6 +12,7 @@ namespace catamaran::broker {
 void Inquiry::Begin() {
   request_.session = 0;
   refusals_.clear();
+  has_reopened_ = false;
   asks_only_helper_ = helper_ != kNoBroker;
 }
 
@@ -35,7 +36,7 @@ void Inquiry::Ask(BatchRequest request) {
     if (!might_have_it || (!asks_all && id != helper_)) continue;
     BatchRequest own = request;
     if (refusal.offers != kNoLeaderEpoch) {
-      own.mark.epoch = refusal.offers;
+      own.mark.epoch = refusal.is_declined ? kNoLeaderEpoch : refusal.offers;
       own.need = BatchRequest::Need::kUnproven;
     }
     replica_.Reply(id, /*is_follower=*/replica_.leading(), own);
@@ -64,11 +65,17 @@ std::optional<storage::BoundBatches> Inquiry::Take(BrokerId from, BatchAnswer an
   return batches;
 }
 
-// An offer that has led to nothing stays unproven, whatever its replica says now.
+// An offer that has led to nothing stays unproven, whatever its replica says now. That replica is
+// told so in one more request, which it answers when it has set its batch aside.
 void Inquiry::Refuse(BrokerId from, const Refusal& refusal) {
   Refusal& known = refusals_[from];
-  if (known.offers == kNoLeaderEpoch) known = refusal;
-  known.is_reopened = false;
+  if (known.offers == kNoLeaderEpoch) {
+    known = refusal;
+  } else if (known.is_reopened && !std::exchange(known.is_declined, true)) {
+    request_.session = 0;
+  } else {
+    known.is_reopened = false;
+  }
 }
 
 void Inquiry::OnMisfit() { Refuse(std::exchange(helper_, kNoBroker), if_misfit_); }
@@ -78,12 +85,17 @@ bool Inquiry::needs_proof() const {
   return refusal != refusals_.end() && refusal->second.offers != kNoLeaderEpoch;
 }
 
-bool Inquiry::Reopen() {
+bool Inquiry::Reopen(bool asks_damaged) {
+  const bool is_first = asks_damaged && !std::exchange(has_reopened_, true);
+  bool reopens = false;
   for (auto& [id, refusal] : refusals_) {
-    refusal.is_reopened = refusal.verdict == Verdict::kDamaged || refusal.offers != kNoLeaderEpoch;
+    const bool is_due = refusal.offers != kNoLeaderEpoch
+                            ? !refusal.is_declined
+                            : is_first && refusal.verdict == Verdict::kDamaged;
+    if (is_due && !refusal.is_reopened) reopens = refusal.is_reopened = true;
   }
-  if (is_reopened()) request_.session = 0;
-  return is_reopened();
+  if (reopens) request_.session = 0;
+  return reopens;
 }
 
 bool Inquiry::is_reopened() const {
@@ -101,7 +113,9 @@ metadata::BrokerList Inquiry::Awaited() const {
 bool Inquiry::IsArriving(MonotonicTime since) const {
   const Arrivals* arrivals = replica_.config.arrivals.get();
   return arrivals != nullptr && absl::c_any_of(*arrivals, [&](const auto& each) {
-           return each.second >= since && metadata::Holds(Awaited(), each.first);
+           const auto [sender, is_follower] = each.first;
+           return each.second >= since && is_follower == replica_.leading() &&
+                  metadata::Holds(Awaited(), sender);
          });
 }
 
@@ -133,7 +147,8 @@ std::vector<Witness> Inquiry::Witnesses() const {
     witness.is_clean = refusal.is_clean && refusal.end.end >= replica_.KnownCommittedEnd();
     witness.shares = EndOfShared(*replica_.log, refusal.end);
     if (refusal.verdict == Verdict::kMissing || refusal.verdict == Verdict::kCutOff) {
-      witness.copy = refusal.offers == kNoLeaderEpoch ? Copy::kNone : Copy::kUnproven;
+      const Copy offer = refusal.is_reopened ? Copy::kOffered : Copy::kUnproven;
+      witness.copy = refusal.offers == kNoLeaderEpoch ? Copy::kNone : offer;
     } else {
       witness.copy = refusal.verdict == Verdict::kDamaged ? Copy::kDamaged : Copy::kOtherForm;
     }

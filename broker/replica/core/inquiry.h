@@ -30,9 +30,9 @@ class Inquiry {
   // Those batches are of an epoch that nothing names, so the damaged bytes must prove them.
   bool needs_proof() const;
 
-  // Before a batch is given up: lets those answer once more that might have it after all. False:
-  // there are none.
-  bool Reopen();
+  // Before a batch is given up: asks once for each offer, and with `asks_damaged` once more those
+  // that might have repaired it since. False: there are none, or they have had that chance.
+  bool Reopen(bool asks_damaged);
   bool is_reopened() const;  // one of them hasn't answered yet
 
   metadata::BrokerList Awaited() const;
@@ -51,6 +51,7 @@ class Inquiry {
     Offset damaged_to{0};
     // The epoch of its batch at that offset, if this log doesn't know the right one.
     LeaderEpoch offers = kNoLeaderEpoch;
+    bool is_declined = false;  // nothing has proven that batch
     bool is_reopened = false;
   };
 
@@ -64,6 +65,7 @@ class Inquiry {
   BrokerId helper_ = kNoBroker;  // has given the last batches
   Refusal if_misfit_;            // what that answer amounts to otherwise
   bool asks_only_helper_ = false;
+  bool has_reopened_ = false;  // for this place
 };
 
 }  // namespace catamaran::broker

@@ -99,7 +99,9 @@ struct BatchRequest {
     kSameBytes,  // the sender's log isn't compacted
     kAnyForm,    // it checks that the batches are the same, or fills a hole
     kCommitted,  // the same for a leader's hole: its log has whatever is committed there
-    kUnproven,   // as kCommitted, but nothing names the epoch, so the recipient's might be right
+    // As kCommitted, but nothing names the epoch, so the recipient's might be right. With a mark
+    // of no epoch: the sender couldn't prove that, and will go on without the batch.
+    kUnproven,
   };
   uint64_t session = 0;
   Offset from{0};

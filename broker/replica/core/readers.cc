@@ -402,7 +402,8 @@ void Readers::ServeOffset(OffsetCommand command) {
     return;
   }
   // As in ServeRead(): a new leader doesn't know yet what all in-sync replicas have (KIP-207).
-  if (!(command.wants_end ? view().end_known : IsStartKnown())) {
+  const bool needs_end = command.wants_end || command.at_or_after.has_value();
+  if (!(needs_end ? view().end_known : IsStartKnown())) {
     replica_.Refuse(command, replica_.AboutToLead());
     return;
   }

@@ -29,7 +29,7 @@ void Repair::BeginAt(Finding finding) {
 
 void Repair::Begin() {
   inquiry_.Begin();
-  had_waited_ = had_last_try_ = false;
+  had_waited_ = false;
   // A leader knows what its own epoch has committed, but not what the earlier ones have.
   const Offset inherited = log().EndOfEpoch(LeaderEpoch(replica_.epoch().value() - 1)).start_offset;
   acknowledged_ = std::max(replica_.high_watermark, inherited);
@@ -187,8 +187,7 @@ void Repair::Decide() {
   const Ruling ruling = RuleOn(Facts(), inquiry_.Witnesses());
   if (ruling.kind == Ruling::Kind::kWait) return OnSilence();
   const bool costs_nothing = ruling == Ruling{Ruling::Kind::kEndLog};
-  if (replica_.leading() && !costs_nothing && !std::exchange(had_last_try_, true) &&
-      inquiry_.Reopen()) {
+  if (replica_.leading() && inquiry_.Reopen(/*asks_damaged=*/!costs_nothing)) {
     had_waited_ |= has_waited();
     return AskAnew(State::kAskingAgain);
   }

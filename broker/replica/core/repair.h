@@ -100,9 +100,8 @@ class Repair {
   Inquiry inquiry_;
   Duration pause_{0};  // since the last request
   MonotonicTime ask_again_;
-  Duration silence_{0};        // the pauses since any bytes of an answer have arrived
-  bool had_waited_ = false;    // before the last try
-  bool had_last_try_ = false;  // for this place
+  Duration silence_{0};      // the pauses since any bytes of an answer have arrived
+  bool had_waited_ = false;  // before the last try
   Consent consent_;
 
   storage::BoundBatches batches_;  // received, not written yet

@@ -286,6 +286,7 @@ void ReplicaParts::OnMaintenanceDone(storage::MaintenanceJob job) {
          !replica.IsKnownCommitted(replica.kept_aside_from.value_or(Offset(0))));
     if (!status.ok()) {
       replica.kept_aside_from.reset();
+      giver.OnKeepAsideFailed();
       replica.keep_aside_again = replica.now.mono + kKeepAsideAgainAfter;
     }
   }

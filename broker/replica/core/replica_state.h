@@ -155,7 +155,6 @@ struct ReplicaState {
   std::optional<LogEnding> ends_at;
   bool might_be_last_copy = false;  // of some records, although the log was given up
   bool is_rival = false;            // see ReplicaCore
-  std::optional<Offset> disputed;   // a leader couldn't tell which batch belongs there
   bool has_made_way = false;        // see metadata::LogEnd
   bool must_be_compared = false;  // this leader was elected for batches that it can't keep or fill
 

@@ -12,12 +12,12 @@ using Kind = Ruling::Kind;
 struct Testimony {
   Testimony(const DamageFacts& damage, std::span<const Witness> witnesses) {
     for (const Witness& each : witnesses) {
-      const bool is_silent = each.copy == Copy::kSilent;
+      const bool is_silent = each.copy == Copy::kSilent || each.copy == Copy::kOffered;
       const bool lacks = each.copy == Copy::kNone || each.copy == Copy::kUnproven;
       all_answered &= !is_silent;
       has_others = true;
       is_complete &= !is_silent || ((each.is_excused || damage.accepts_loss) && damage.has_waited);
-      unproven |= each.copy == Copy::kUnproven;
+      unproven |= each.copy == Copy::kUnproven || each.copy == Copy::kOffered;
       damaged |= each.copy == Copy::kDamaged;
       other_form |= each.copy == Copy::kOtherForm;
       most_shared = std::max(most_shared, each.shares);

@@ -22,6 +22,7 @@ struct Witness {
     kSilent,     // it hasn't answered
     kNone,       // its log ends before the batch, or has one that a leader has replaced
     kUnproven,   // it has a batch at that offset, but nothing shows whether that is the same one
+    kOffered,    // the same, and it hasn't set that batch aside yet. So it counts as silent
     kDamaged,    // it had the batch, and can't read it either
     kOtherForm,  // it has compacted or deleted records there, so its batches don't fit
   };

@@ -52,12 +52,12 @@ void Losses::LookAtAside(FileSystem& fs) {
   for (const storage::AsideLog& log : aside->logs) view_.aside.insert({log.partition, {log, {}}});
 }
 
-void Losses::Compare(const storage::PartitionLog& log, bool is_replicated) {
+void Losses::Compare(const storage::PartitionLog& log, bool had_second_copy) {
   if (!has_aside_) return;
   MutexLock lock(&mu_);
   for (auto [it, end] = view_.aside.equal_range(log.identity().partition); it != end; ++it) {
     Kept& kept = it->second;
-    const bool can_tell = kept.log.damage.ok() || (kept.log.is_rejected && is_replicated);
+    const bool can_tell = kept.log.damage.ok() || (kept.log.is_rejected && had_second_copy);
     if (kept.missing_from.has_value() || !can_tell) continue;
     kept.missing_from = storage::FirstMissing(kept.log, log);
     // Logs that share a record share all before it, unless their metadata had other epochs.

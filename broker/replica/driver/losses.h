@@ -42,8 +42,9 @@ class Losses {
   void NoteAside() { is_stale_ = true; }
   // Blocking; one call at a time. Reads what is aside, if that has changed or was confirmed.
   void LookAtAside(FileSystem& fs);
-  // `log` has all that the partition has committed.
-  void Compare(const storage::PartitionLog& log, bool is_replicated);
+  // `log` has all that the partition has committed. `had_second_copy`: each acknowledged record was
+  // synced on another disk, too.
+  void Compare(const storage::PartitionLog& log, bool had_second_copy);
 
  private:
   std::atomic<bool> is_stale_{true};

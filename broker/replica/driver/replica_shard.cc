@@ -470,11 +470,10 @@ void ReplicaShard::Maintain(const ReplicaRef& replica, const Times& now) {
   CountSizes(*replica);
   // A log with damage might lack what it seems to have.
   if (was_idle && !replica->core.suspects_damage()) {
-    // Only then was each acknowledged record synced on another disk, too.
     const ReplicaConfig& config = replica->core.config();
-    const bool is_replicated = replica->core.is_replicated() && config.log.keeps_behind_breaks &&
-                               config.min_insync_replicas > 1;
-    losses_->Compare(*replica->core.log(), is_replicated);
+    const bool had_second_copy = replica->core.is_replicated() && config.log.keeps_behind_breaks &&
+                                 config.min_insync_replicas > 1;
+    losses_->Compare(*replica->core.log(), had_second_copy);
   }
   // Records that wait for compaction count for its lag in every round.
   if (was_idle && replica->core.is_idle() && replica->dirty_bytes == 0) maintenance_.Rest(*replica);

@@ -98,7 +98,9 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
 
   // Messages from other brokers' replicas (PeerSink), for partitions that this shard owns.
   void OnPeerMessages(PeerOrigin from, std::vector<PeerMessage> messages) override;
-  void OnPeerSending(BrokerId peer) override { (*arrivals_)[peer] = seams_.clock->Now(); }
+  void OnPeerSending(const PeerOrigin& peer) override {
+    (*arrivals_)[{peer.broker, peer.is_follower}] = seams_.clock->Now();
+  }
   void OnPeerReady(PeerOrigin leader) override;
   void OnPeerLost(PeerOrigin peer) override;
 

@@ -256,8 +256,9 @@ const (
 	HealthFindingKind_HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING HealthFindingKind = 22
 	// Partitions with records that can't be read, because they are damaged on every replica.
 	HealthFindingKind_HEALTH_FINDING_KIND_RECORDS_UNREADABLE HealthFindingKind = 23
-	// Brokers that have set aside committed records or metadata that the cluster lacks. It lasts
-	// until an operator confirms the loss.
+	// Brokers that have set aside records or metadata that the cluster might lack. It's only a
+	// warning if nothing that is known to be committed is missing. It lasts until an operator
+	// confirms the loss.
 	HealthFindingKind_HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING HealthFindingKind = 24
 	// Running brokers whose advertised address doesn't lead clients to them: it's also another
 	// broker's, or it's a loopback address while those of others aren't.

@@ -25,18 +25,18 @@ class AsideLossesTest : public ::testing::Test {
     ASSERT_TRUE(h_.Sync().ok());
   }
   void DeleteBefore(int64_t offset) { ASSERT_TRUE(h_.DeleteRecords(Offset(offset)).ok()); }
-  bool IsMissing(bool is_replicated = true) {
+  bool IsMissing(bool had_second_copy = true) {
     Losses losses;
     losses.LookAtAside(disk_);
     EXPECT_TRUE(losses.has_missing()) << "nothing was compared yet";
-    losses.Compare(h_.log(), is_replicated);
+    losses.Compare(h_.log(), had_second_copy);
     return losses.has_missing();
   }
   bool StaysAside() {
     Losses losses;
     losses.LookAtAside(disk_);
     EXPECT_TRUE(losses.has_aside());
-    losses.Compare(h_.log(), /*is_replicated=*/true);
+    losses.Compare(h_.log(), /*had_second_copy=*/true);
     losses.LookAtAside(disk_);
     EXPECT_EQ(storage::ListAside(disk_)->logs.size(), losses.has_aside() ? 1u : 0u);
     return losses.has_aside();
@@ -74,7 +74,7 @@ TEST_F(AsideLossesTest, RecordsThatThePartitionHasDeletedSinceAreNotMissing) {
 TEST_F(AsideLossesTest, BytesThatAStartHasRejectedAreMissingOnlyWithoutAnotherReplica) {
   ASSERT_TRUE(storage::MarkAsRival(disk_, "aside/0/topic-3", storage::Rivalry::kOwnLog).ok());
   EXPECT_FALSE(IsMissing());
-  EXPECT_TRUE(IsMissing(/*is_replicated=*/false));
+  EXPECT_TRUE(IsMissing(/*had_second_copy=*/false));
   EXPECT_TRUE(StaysAside());
 }
 

@@ -36,7 +36,7 @@ struct Replicas : PeerSink {
       }
     });
   }
-  void OnPeerSending(BrokerId peer) override { senders.insert(peer); }
+  void OnPeerSending(const PeerOrigin& peer) override { senders.insert(peer.broker); }
   void OnPeerReady(PeerOrigin leader) override { Ask(leader.lane); }
   void OnPeerLost(PeerOrigin peer) override {
     ++losses;

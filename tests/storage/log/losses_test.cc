@@ -61,6 +61,15 @@ TEST_F(LossesTest, AFullDiskKeepsNoHalfCopyAndFailsNoLog) {
   EXPECT_EQ(ReasonOf(KeepAside(Offset(0))), Reason::kStorageFull) << "it leaves room for others";
 }
 
+TEST_F(LossesTest, AnInterruptedCopyStaysOnlyIfTheLogHasLostItsBytesSince) {
+  ASSERT_TRUE(KeepAside(Offset(0)).ok());
+  ASSERT_TRUE(disk_.Remove("aside/0/topic-3/topic-id").ok());
+  EXPECT_EQ(*MakePlaceAside(disk_, "topic-3"), "aside/0/topic-3");
+  ASSERT_TRUE(disk_.FlipBit("topic-3/00000000000000000000.log", batch_bytes_ - 1, 0));
+  DropCaches();
+  EXPECT_EQ(*MakePlaceAside(disk_, "topic-3"), "aside/1/topic-3");
+}
+
 TEST_F(LossesTest, AllThatIsMovedIsComparedByItsEpochs) {
   h_.Drop();
   ASSERT_TRUE(disk_.MakeDirectory("metadata").ok());

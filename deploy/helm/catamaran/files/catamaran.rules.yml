@@ -151,7 +151,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Broker {{ $labels.instance }} has committed data that the cluster lacks'
+          summary: 'Broker {{ $labels.instance }} keeps data aside that the cluster might lack'
           description: 'The broker has set the data aside. Read it out, then confirm the loss.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamarancommitteddatamissing
       - alert: CatamaranScrubOverdue

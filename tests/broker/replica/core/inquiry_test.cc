@@ -48,10 +48,28 @@ TEST_F(InquiryTest, AsksForABatchOfAnEarlierEpochOnlyInItsLastTry) {
   ASSERT_TRUE(
       inquiry_.Take(kSecond, {.session = session, .verdict = Verdict::kMissing, .mark = offer}));
   EXPECT_FALSE(Ask(inquiry_).contains(kSecond));
-  ASSERT_TRUE(inquiry_.Reopen());
+  ASSERT_TRUE(inquiry_.Reopen(/*asks_damaged=*/false));
   const BatchRequest request = Ask(inquiry_).at(kSecond);
   EXPECT_EQ(request.mark.epoch, offer.epoch);
   EXPECT_EQ(request.need, BatchRequest::Need::kUnproven);
+}
+
+TEST_F(InquiryTest, AnOfferStaysOpenUntilItsReplicaKnowsThatItIsDeclined) {
+  const auto answer = [this](const BatchRequest& request) {
+    return inquiry_.Take(kSecond, {.session = request.session,
+                                   .verdict = Verdict::kMissing,
+                                   .mark = {LeaderEpoch(1), Offset(6)}});
+  };
+  ASSERT_TRUE(answer(Ask(inquiry_).at(kSecond)));
+  ASSERT_TRUE(inquiry_.Reopen(/*asks_damaged=*/false));
+  const BatchRequest for_proof = Ask(inquiry_).at(kSecond);
+  ASSERT_TRUE(answer(for_proof));
+  EXPECT_FALSE(answer(for_proof)) << "a repeated answer says nothing about a copy";
+  EXPECT_TRUE(inquiry_.is_reopened());
+  const BatchRequest declining = Ask(inquiry_).at(kSecond);
+  EXPECT_EQ(declining.mark.epoch, kNoLeaderEpoch);
+  ASSERT_TRUE(answer(declining));
+  EXPECT_FALSE(inquiry_.is_reopened());
 }
 
 // The scrub asks while a hole waits for an answer.
@@ -66,8 +84,11 @@ TEST_F(InquiryTest, TakesNoAnswerOfAnotherInquiry) {
 
 TEST_F(InquiryTest, OnlyBytesOfAReplicaThatIsAwaitedProlongTheWait) {
   const MonotonicTime now{seconds(5)};
-  replica_.config.arrivals = std::make_shared<Arrivals>(Arrivals{{kSecond, now}});
+  const auto arrivals = std::make_shared<Arrivals>(Arrivals{{{kSecond, false}, now}});
+  replica_.config.arrivals = arrivals;
   const uint64_t session = Ask(inquiry_).at(kSecond).session;
+  EXPECT_FALSE(inquiry_.IsArriving(now)) << "those are records of partitions that it leads";
+  (*arrivals)[{kSecond, /*is_follower=*/true}] = now;
   EXPECT_TRUE(inquiry_.IsArriving(now));
   EXPECT_FALSE(inquiry_.IsArriving(now + seconds(1)));
   ASSERT_TRUE(inquiry_.Take(kSecond, {session, Verdict::kMissing}));

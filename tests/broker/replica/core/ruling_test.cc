@@ -64,6 +64,13 @@ TEST_F(RulingTest, ABatchThatMightBeTheSameIsNoProofOfAbsence) {
   EXPECT_EQ(Rule({unproven, kCleanCandidate}), kEndsAndKeeps);
 }
 
+TEST_F(RulingTest, OnlyAProofOfAbsenceEndsTheWaitForAnOfferToBeSetAside) {
+  const Witness offered{.copy = Copy::kOffered, .is_candidate = true, .is_clean = true};
+  damage_.has_waited = true;
+  EXPECT_EQ(Rule({offered, kLagging}), kWaits);
+  EXPECT_EQ(Rule({offered, kCleanCandidate}), kEndsAndKeeps);
+}
+
 TEST_F(RulingTest, ASoleReplicaKeepsTheBatchesBehindItsDamage) {
   EXPECT_EQ(Rule({}), kIsLost);
   damage_.looks_torn = true;

@@ -1,4 +1,5 @@
 // The only copy of a leader's last batch of an epoch is in a log that ends with it.
+#include "storage/aside.h"
 #include "tests/broker/replica/core/intact_copy.h"
 
 namespace catamaran::broker {
@@ -80,6 +81,22 @@ TEST_F(ShorterLogTest, ABatchThatNothingProvesFillsNoHoleAndIsSetAside) {
   EXPECT_FALSE(Has(kFirst, "key9"));
   EXPECT_EQ(pair_.core(kSecond).log()->end(), Offset(9));
   EXPECT_TRUE(Has(kSecond, "key9")) << "it might be the missing batch";
+}
+
+TEST_F(ShorterLogTest, TheLeaderGoesOnOnlyWhenSuchABatchIsAside) {
+  pair_.failures_expected = 1;  // the job that looks for a proof
+  Harm(9, [this] {
+    Zero(kFirst, 9, 11);
+    RemoveHistory(kFirst);
+  });
+  pair_.holds_job = kSecond;
+  pair_.Lead(kFirst);
+  pair_.Run(10);
+  EXPECT_FALSE(pair_.core(kFirst).log()->damage().holes().empty()) << "it didn't wait for the copy";
+  pair_.Connect(false);
+  pair_.FinishHeldJob();
+  EXPECT_TRUE(Has(kSecond, "key9"));
+  EXPECT_EQ(storage::ListAside(pair_.disk(kSecond))->logs.size(), 1u);
 }
 
 TEST_F(ShorterLogTest, ABatchThatTheHistoryShowsAsReplacedFillsNothing) {

@@ -83,6 +83,20 @@ TEST_F(ReplicaTransactionTest, ARepeatedMarkerSucceedsWhenTheFirstIsSyncedEveryw
   EXPECT_EQ(pair_.core(kSecond).view().log_end, Offset(2));
 }
 
+TEST_F(ReplicaTransactionTest, ANewLeaderLooksUpNoTimeBeforeItKnowsItsEnd) {
+  pair_.Admit();
+  Send(kFirst, DataOf(kWriter, 0, 1));
+  pair_.Connect(false);
+  pair_.Restart(kSecond);
+  pair_.Lead(kSecond, /*both=*/true);
+  absl::Status status;
+  pair_.core(kSecond).ListOffset(
+      {.at_or_after = TimestampMs(0),
+       .reply = [&status](const absl::StatusOr<OffsetAnswer>& got) { status = got.status(); }});
+  pair_.Run(1);
+  EXPECT_EQ(ReasonOf(status), Reason::kLeaderUnknown);
+}
+
 // Redpanda 7521
 TEST_F(ReplicaTransactionTest, ANewLeaderGivesNoLastStableOffsetBelowTheOldOne) {
   const auto latest = [this] {
