@@ -167,6 +167,7 @@ struct MaintenanceJob::State {
   bool move_log_start = false;
   Offset log_start{0};
   std::vector<std::shared_ptr<SegmentFiles>> to_remove;
+  std::vector<uint64_t> bytes_to_remove;  // of each of those, as the log knows them
   bool removes_last_row = false;  // the last of them is the last one that the checkpoint names
   std::vector<DeletedSegment> deleted;
   bool directory_ready = true;

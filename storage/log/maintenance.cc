@@ -94,7 +94,10 @@ void LogImpl::FillCheckpoint(MaintenanceJob::State* job, bool finishes_last) {
 }
 
 void LogImpl::MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job) {
-  for (size_t i = 0; i < segments; ++i) job->to_remove.push_back(state.segments[i].files);
+  for (size_t i = 0; i < segments; ++i) {
+    job->to_remove.push_back(state.segments[i].files);
+    job->bytes_to_remove.push_back(state.segments[i].bytes);
+  }
   job->removes_last_row = segments > 0 && state.segments[segments - 1].end >= state.recovery_end;
   // A torn end can be younger than all of its own segment, but not than the next one.
   if (segments > 0 && state.has_torn_ends) job->torn_before = state.segments[segments - 1].base;

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/torn_ends.h"
+#include "storage/recovery/scan.h"
 #include "storage/salt.h"
 #include "storage/segment/aborted_file.h"
 
@@ -191,8 +192,17 @@ absl::Status MaintenanceJob::State::RunMoveLogStart() {
     CATAMARAN_RETURN_IF_ERROR(written);
   }
   removing = !to_remove.empty();
-  for (const auto& files : to_remove) {
-    CATAMARAN_RETURN_IF_ERROR(DestroySegment(*files, Cause::kDeleted));
+  for (size_t i = 0; i < to_remove.size(); ++i) {
+    // Somebody can have put a file with later records in its place. The next start sets that aside.
+    const uint64_t bytes = fs->Stat(to_remove[i]->log.path()).value_or(FileInfo()).size;
+    const SegmentView file{.files = to_remove[i],
+                           .key = key,
+                           .end = Offset(INT64_MAX),
+                           .bytes = bytes,
+                           .purpose = SegmentView::Purpose::kRecovery};
+    if (bytes > bytes_to_remove.at(i) && EndOfBatches(file).value_or(log_start) > log_start)
+      continue;
+    CATAMARAN_RETURN_IF_ERROR(DestroySegment(*to_remove[i], Cause::kDeleted));
   }
   RemoveTornEnds(Cause::kDeleted);
   // The next checkpoint might name no segment. If a power failure then brought some of these back,

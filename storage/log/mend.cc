@@ -120,6 +120,13 @@ absl::Status ScrubWork::Mend() {
 
   CATAMARAN_CHECK(place.position + bytes.size() <= segment.bytes, "a repair leaves its segment");
   CATAMARAN_RETURN_IF_ERROR(CreateIfMissing(files.log));
+  // A shortened file gets its size back first. If it ended with a repaired batch, a start after a
+  // crash would see no sign that later ones are missing.
+  CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, files.log.Size());
+  if (std::max(size, place.position + bytes.size()) < segment.bytes) {
+    CATAMARAN_RETURN_IF_ERROR(OverwriteDamage(files.log, segment.bytes - 1, std::string(1, '\0')));
+    CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
+  }
   CATAMARAN_RETURN_IF_ERROR(OverwriteDamage(files.log, place.position, bytes));
   CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
   // The index might have been rebuilt from a part of the segment.

@@ -116,7 +116,19 @@ class Recovery {
     return SyncDirectory();
   }
 
+  // The log has no batch left, and the last one that it knows of ends before the log start. That
+  // one's epoch would be a guess, by which an election could refute an intact log.
+  void NameLastEpoch() {
+    const Offset last = state_.log_start - 1;
+    const LeaderEpoch known = std::exchange(state_.epochs, {}).last_epoch();
+    const LeaderEpoch named =
+        survey_.history.has_value() ? survey_.history->epochs.At(last) : kNoLeaderEpoch;
+    if (known != kNoLeaderEpoch && named >= known) state_.epochs.Assign(named, last);
+  }
+
   void FinishState() {
+    if (state_.segments.empty() && (state_.end < state_.log_start || state_.lacks_producers))
+      NameLastEpoch();
     // All of it was deleted, or it began within a batch that wasn't written yet.
     if (state_.segments.empty()) state_.end = std::max(state_.end, state_.log_start);
     CATAMARAN_CHECK(state_.end >= state_.log_start, identity_.directory);

@@ -38,10 +38,11 @@ class Surveyor {
   absl::Status SortOutUnlisted(const LogCheckpoint& checkpoint);
   absl::Status SortOutOlderGenerations();
   absl::Status SortOut(const SegmentName& name, const SegmentName& instead);
+  absl::Status SortOutDeleted(const SegmentName& name);
   void AddStray(Stray stray);
 
   absl::StatusOr<LogScan> ScanTail();
-  void SkipDeletedBreaks(LogScan& scan);
+  absl::Status SkipDeletedBreaks(LogScan& scan);
   absl::Status JudgeTail();
 
   LogSurvey survey_;
@@ -225,7 +226,7 @@ absl::Status Surveyor::SortOutUnlisted(const LogCheckpoint& checkpoint) {
     if (row->name() != name) {
       CATAMARAN_RETURN_IF_ERROR(SortOut(name, row->name()));
     } else if (row->end <= state_.log_start) {
-      survey_.leftovers.push_back({name, Cause::kDeleted});
+      CATAMARAN_RETURN_IF_ERROR(SortOutDeleted(name));
     } else {
       members_.push_back(name);
     }
@@ -263,6 +264,14 @@ absl::Status Surveyor::SortOut(const SegmentName& name, const SegmentName& inste
       return absl::OkStatus();
     }
   }
+  AddStray({file.files, end});
+  return absl::OkStatus();
+}
+
+// The log has deleted this segment. Only the batches in its file show that they are deleted, too.
+absl::Status Surveyor::SortOutDeleted(const SegmentName& name) {
+  const SegmentView file = directory_.ViewOf(name, state_.key);
+  CATAMARAN_ASSIGN_OR_RETURN(const Offset end, EndOfBatches(file));
   AddStray({file.files, end});
   return absl::OkStatus();
 }
@@ -305,7 +314,7 @@ absl::StatusOr<LogScan> Surveyor::ScanTail() {
 
 // A crash can bring back some deleted segments, and not others. The log then begins behind the
 // last such break.
-void Surveyor::SkipDeletedBreaks(LogScan& scan) {
+absl::Status Surveyor::SkipDeletedBreaks(LogScan& scan) {
   Offset first(0);
   for (const SegmentView& segment : scan.segments) {
     if (segment.base() <= state_.log_start) first = segment.base();
@@ -313,18 +322,19 @@ void Surveyor::SkipDeletedBreaks(LogScan& scan) {
   const auto is_break = [first](const Stretch& each) {
     return each.segment < first && !each.has_batches();
   };
-  if (absl::c_none_of(scan.stretches, is_break)) return;
+  if (absl::c_none_of(scan.stretches, is_break)) return absl::OkStatus();
   for (const SegmentView& segment : scan.segments) {
-    if (segment.base() < first) survey_.leftovers.push_back({segment.files->name, Cause::kDeleted});
+    if (segment.base() < first) CATAMARAN_RETURN_IF_ERROR(SortOutDeleted(segment.files->name));
   }
   std::erase_if(scan.stretches, [first](const Stretch& each) { return each.segment < first; });
   std::erase_if(scan.segments, [first](const SegmentView& each) { return each.base() < first; });
   state_.StartOverAt(first);
+  return absl::OkStatus();
 }
 
 absl::Status Surveyor::JudgeTail() {
   CATAMARAN_ASSIGN_OR_RETURN(LogScan scan, ScanTail());
-  SkipDeletedBreaks(scan);
+  CATAMARAN_RETURN_IF_ERROR(SkipDeletedBreaks(scan));
   // The last epoch of deleted records needn't be that of the next one's predecessor.
   const LogMark checked{state_.segments.empty() ? kNoLeaderEpoch : state_.epochs.last_epoch(),
                         state_.end};

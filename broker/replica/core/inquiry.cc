@@ -85,8 +85,8 @@ bool Inquiry::needs_proof() const {
   return refusal != refusals_.end() && refusal->second.offers != kNoLeaderEpoch;
 }
 
-bool Inquiry::Reopen(bool asks_damaged) {
-  const bool is_first = asks_damaged && !std::exchange(has_reopened_, true);
+bool Inquiry::Reopen() {
+  const bool is_first = !std::exchange(has_reopened_, true);
   bool reopens = false;
   for (auto& [id, refusal] : refusals_) {
     const bool is_due = refusal.offers != kNoLeaderEpoch

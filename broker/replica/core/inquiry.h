@@ -30,9 +30,9 @@ class Inquiry {
   // Those batches are of an epoch that nothing names, so the damaged bytes must prove them.
   bool needs_proof() const;
 
-  // Before a batch is given up: asks once for each offer, and with `asks_damaged` once more those
-  // that might have repaired it since. False: there are none, or they have had that chance.
-  bool Reopen(bool asks_damaged);
+  // Before a batch is given up: lets those answer once more that might have it after all. False:
+  // there are none, or they have had that chance.
+  bool Reopen();
   bool is_reopened() const;  // one of them hasn't answered yet
 
   metadata::BrokerList Awaited() const;

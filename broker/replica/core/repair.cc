@@ -186,8 +186,9 @@ void Repair::Decide() {
   if (!replica_.leading() && !replica_.following()) return OnSilence();
   const Ruling ruling = RuleOn(Facts(), inquiry_.Witnesses());
   if (ruling.kind == Ruling::Kind::kWait) return OnSilence();
+  // A power failure leaves such logs, and must neither wait for a copy aside nor raise its alarm.
   const bool costs_nothing = ruling == Ruling{Ruling::Kind::kEndLog};
-  if (replica_.leading() && inquiry_.Reopen(/*asks_damaged=*/!costs_nothing)) {
+  if (replica_.leading() && !costs_nothing && inquiry_.Reopen()) {
     had_waited_ |= has_waited();
     return AskAnew(State::kAskingAgain);
   }

@@ -22,6 +22,7 @@ struct Testimony {
       other_form |= each.copy == Copy::kOtherForm;
       most_shared = std::max(most_shared, each.shares);
       if (!each.is_candidate) continue;
+      most_of_candidate = std::max(most_of_candidate, each.shares);
       candidate_has_other_form |= each.copy == Copy::kOtherForm;
       candidate_lacks |= lacks;
       clean_candidate |= each.is_clean && !is_silent;
@@ -36,6 +37,7 @@ struct Testimony {
   bool damaged = false;
   bool other_form = false;
   Offset most_shared{0};
+  Offset most_of_candidate{0};
   bool candidate_has_other_form = false;
   bool candidate_lacks = false;
   bool clean_candidate = false;
@@ -53,13 +55,18 @@ Ruling RuleForFollower(const DamageFacts& damage, const Testimony& leader) {
 
 // Another replica has the records, in batches that don't fit here. So that replica has to lead,
 // once it has copied this leader's newest records. If its log ends within the damage, it never can.
-// A clean candidate must then show that those records weren't acknowledged.
+// A clean candidate must then show that those records weren't acknowledged. Or no replica has the
+// batch before them, which isn't known as committed, so that the log would end there in any topic.
 bool ShouldMakeWay(const DamageFacts& damage, const Testimony& others) {
   const bool has_heard_enough =
       others.is_complete ||
       (damage.has_waited && (others.candidate_has_other_form || others.proves_absence));
-  const bool loses_nothing = others.most_shared >= damage.acknowledged ||
-                             (others.clean_candidate && others.most_shared < damage.to);
+  const bool ends_anyway =
+      others.all_answered && others.candidate_has_other_form &&
+      others.most_of_candidate >= std::max(others.most_shared, damage.committed);
+  const bool loses_nothing =
+      others.most_shared >= damage.acknowledged ||
+      ((others.clean_candidate || ends_anyway) && others.most_shared < damage.to);
   return has_heard_enough && loses_nothing && !damage.must_keep_log;
 }
 

@@ -74,6 +74,13 @@ class Scripts {
         {kWrite, Keyed(0, Content::kCommit), StopAhead(kAllBrokers),
          Hurt(1, ".log: wrong bit, control bit", 1), Hurt(0, ".log: foreign file"), kStartAll,
          step::DeleteRecords{0, 100}});
+    // The leader repairs the first batch of its shortened file. Only an absent replica has the
+    // second.
+    Add("repair_keeps_sign_of_loss",
+        {kWrite, step::Stop{kAllBrokers, StopKind::kClean}, step::Start{~kBroker1},
+         step::Wait{3'500}, kWrite, LosePower(kBroker2), Hurt(0, ".log: cut, last byte", 0),
+         step::Start{kBroker1}, LosePower(~kBroker2), step::Start{~kBroker2}, step::Wait{3'500},
+         StopAhead(~kBroker2, StopKind::kKill)});
     // A former leader has a hole at the same offset, but in its own epoch.
     Add("hole_in_earlier_epoch", {kWrite, StopAhead(kBroker0, StopKind::kKill), kUntilCheckpoint,
                                   StopAhead(kBroker1 | kBroker2), Hurt(0, ".log: zeros, header", 1),
@@ -133,6 +140,13 @@ class Scripts {
          Kill(kAllBrokers), Hurt(0, "history: missing"), Hurt(0, ".log: zeros, two batches", 0),
          Hurt(0, ".log: zeros, batch", 2), Hurt(1, ".log: cut, last byte", -1),
          Hurt(2, ".log: cut, last byte", -1), kStartAll});
+    // Both candidates lose their only segment, whose checkpoint ends before the log start.
+    Add("checkpoint_before_log_start",
+        {kWrite, LosePower(kAllBrokers), step::Start{~kBroker2}, step::Wait{3'500},
+         step::Stop{kBroker1, StopKind::kKill, LastWrite::kDuringSync},
+         step::Stop{kBroker0, StopKind::kClean}, step::Start{~kBroker0}, step::Wait{3'500},
+         step::DeleteRecords{0, 75}, LosePower(~kBroker0), Hurt(1, ".log: missing"),
+         Hurt(2, ".log: missing"), kStartAll});
     // Only the remains show the hole's epoch.
     Add("remains_show_epoch",
         {kWrite, kWrite, kWrite, step::FailOver{}, kWrite, LosePower(kAllBrokers),
@@ -167,10 +181,18 @@ class Scripts {
     Add("journal_into_foreign_segment", small,
         {kWrite, Kill(kAllBrokers), kStartAll, kWrite, kWrite, kWrite, Kill(kAllBrokers),
          Hurt(0, ".log: foreign file"), kStartAll});
-    // The leader gets an older directory with two replaced batches. Its index leads a follower's
-    // read past the first one, so it has repaired only the second when it's killed.
     Setting large = setting_;
     large.value_bytes = 900;
+    // A log that was copied again after a deletion gets its former first segment back, which
+    // reaches past the log start. It comes before a start, and again before that start's rest is
+    // removed.
+    Add("older_file_over_deleted_segment", large,
+        {kWrite, kWrite, kWrite, kWrite, kWrite, step::Backup{}, step::DeleteRecords{0, 30}, kWrite,
+         Hurt(2, ".log: bad sector"), step::Verify{}, Kill(kAllBrokers),
+         Hurt(2, ".log: older copy"), kStartAll, Hurt(2, ".log: older copy"), step::Verify{},
+         Kill(kAllBrokers), kStartAll});
+    // The leader gets an older directory with two replaced batches. Its index leads a follower's
+    // read past the first one, so it has repaired only the second when it's killed.
     Add("repair_in_older_directory", large,
         {kWrite, kWrite, StopAhead(kBroker0, StopKind::kKill), step::Backup{}, kWrite,
          step::Start{kBroker0}, Kill(kBroker2), kWrite, step::FailOver{},

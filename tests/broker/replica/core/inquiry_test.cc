@@ -48,7 +48,7 @@ TEST_F(InquiryTest, AsksForABatchOfAnEarlierEpochOnlyInItsLastTry) {
   ASSERT_TRUE(
       inquiry_.Take(kSecond, {.session = session, .verdict = Verdict::kMissing, .mark = offer}));
   EXPECT_FALSE(Ask(inquiry_).contains(kSecond));
-  ASSERT_TRUE(inquiry_.Reopen(/*asks_damaged=*/false));
+  ASSERT_TRUE(inquiry_.Reopen());
   const BatchRequest request = Ask(inquiry_).at(kSecond);
   EXPECT_EQ(request.mark.epoch, offer.epoch);
   EXPECT_EQ(request.need, BatchRequest::Need::kUnproven);
@@ -61,7 +61,7 @@ TEST_F(InquiryTest, AnOfferStaysOpenUntilItsReplicaKnowsThatItIsDeclined) {
                                    .mark = {LeaderEpoch(1), Offset(6)}});
   };
   ASSERT_TRUE(answer(Ask(inquiry_).at(kSecond)));
-  ASSERT_TRUE(inquiry_.Reopen(/*asks_damaged=*/false));
+  ASSERT_TRUE(inquiry_.Reopen());
   const BatchRequest for_proof = Ask(inquiry_).at(kSecond);
   ASSERT_TRUE(answer(for_proof));
   EXPECT_FALSE(answer(for_proof)) << "a repeated answer says nothing about a copy";

@@ -105,6 +105,15 @@ TEST_F(RulingTest, ALeaderMakesWayOnlyForALogThatHasItsNewestRecords) {
   EXPECT_EQ(Rule({other, kLagging}), kIsLost);
 }
 
+TEST_F(RulingTest, ALeaderMakesWayIfNoLogCanEverGetItsNewestRecords) {
+  damage_.acknowledged = Offset(10);
+  const Witness other{.copy = Copy::kOtherForm, .is_candidate = true, .shares = Offset(5)};
+  EXPECT_EQ(Rule({other, kLagging}), kGivesUpAndKeeps);
+  EXPECT_EQ(Rule({other, kSilent}), kWaits);
+  damage_.committed = Offset(6);
+  EXPECT_EQ(Rule({other, kLagging}), kIsLost);
+}
+
 // Two power failures with a deletion between them leave a torn gap across the log start.
 TEST_F(RulingTest, MakingWayAtATornGapRaisesNoAlarm) {
   damage_.looks_torn = true;
