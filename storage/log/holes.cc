@@ -120,6 +120,13 @@ std::optional<DamagedRange> LogDamage::UndecidedAt(Offset offset) const {
   return std::nullopt;
 }
 
+std::optional<DamagedRange> LogDamage::UndecidedEndingIn(Offset from, Offset to) const {
+  for (const DamagedRange& range : impl_->state.undecided) {
+    if (range.to >= from && range.to < to) return range;
+  }
+  return std::nullopt;
+}
+
 absl::StatusOr<MaintenanceJob> LogDamage::FillHole(size_t hole, BoundBatches batches,
                                                    bool must_be_proven) {
   LogImpl& impl = *impl_;

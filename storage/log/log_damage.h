@@ -68,6 +68,7 @@ class LogDamage {
   // A transaction that was open at such a hole has no known outcome. So reads of committed records
   // fail from its first offset up to the hole. Returns that range, if it has `offset`.
   std::optional<DamagedRange> UndecidedAt(Offset offset) const;
+  std::optional<DamagedRange> UndecidedEndingIn(Offset from, Offset to) const;  // before `to`
   // Makes the next maintenance job move the recovery point to the end. Otherwise, after a crash,
   // Open would reject the log at a damaged batch, or take it for a torn end.
   void MoveRecoveryPoint();

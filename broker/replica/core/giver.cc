@@ -145,10 +145,12 @@ void Giver::OnRead(const Asker& asker, absl::StatusOr<storage::ReadResult> read)
   // Without this condition, replicas with the same damage would ask each other for ever.
   const bool is_lost = scrubber_.known().IsLost(at, /*for_certain=*/true);
   if (!is_lost) scrubber_.RepairAfterRead(at, read.status()).IgnoreError();
-  // A leader's refusal speaks for all replicas.
-  if (ReasonOf(read.status()) != Reason::kCorruptLog || (asker.is_follower && !is_lost)) return;
-  if (replica_.truncating()) return Answer(asker, {.verdict = Verdict::kDamaged});
-  // The sender can't tell where the next batch begins.
+  if (asker.is_follower && !is_lost) return;  // a leader's refusal speaks for all replicas
+  const bool is_corrupt = ReasonOf(read.status()) == Reason::kCorruptLog;
+  if (is_corrupt && replica_.truncating()) return Answer(asker, {.verdict = Verdict::kDamaged});
+  if (replica_.truncating() || (!is_corrupt && ReasonOf(read.status()) != Reason::kStorageFailed))
+    return;
+  // The sender can't tell where the next batch begins. A read error counts only if it comes again.
   replica_.StartRead(replica_.log->damage().PlanDamageSurvey(at),
                      [this, asker](const std::optional<storage::DamagedRange>& range) {
                        if (!range.has_value()) return;

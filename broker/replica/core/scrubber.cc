@@ -227,9 +227,8 @@ absl::Status Scrubber::OnVerified(storage::MaintenanceJob job) {
     return status;
   }
   // A hole's batches are back, but the log's state still lacks their markers.
-  if (const auto range = log().damage().UndecidedAt(pass_->begin - 1);
-      range.has_value() && found.next > range->to && !found.damaged && pass_->lost_places == 0 &&
-      !replica_.has_holes()) {
+  if (const auto range = log().damage().UndecidedEndingIn(pass_->begin, found.next);
+      range.has_value() && !found.damaged && pass_->lost_places == 0 && !replica_.has_holes()) {
     known_.GiveUpIfOthersHaveIt(replica_.DamageAt(range->to));
   }
   pass_->from = std::max(pass_->from, found.next);
@@ -364,9 +363,15 @@ void Scrubber::OnPartitionChanging(const metadata::PartitionState& next) {
   if (pass_ != nullptr) pass_->for_move = false;
 }
 
+// It might have what a repair has postponed. No reader might come, while a follower waits for that.
 void Scrubber::OnNewFollower() {
+  const bool had_lost_places = known_.has_lost_places();
   known_.OnNewFollower();
-  if (!known_.has_lost_places()) suspect_again_ = MonotonicTime();
+  if (known_.has_lost_places()) return;
+  suspect_again_ = MonotonicTime();
+  if (!had_lost_places || suspect_.has_value()) return;
+  const std::optional<storage::DamagedRange>& first = known_.first_range();
+  suspect_ = {first.has_value() ? first->from : log().log_start(), known_.before()};
 }
 
 void Scrubber::OnNewEpoch() {

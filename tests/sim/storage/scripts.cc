@@ -33,6 +33,7 @@ class Scripts {
     AddOlderFileOfCompactedLog();
     AddLostHistories();
     AddOtherFiles();
+    AddHolesAcrossTheLogStart();
     AddDeletionsWithinTornGaps();
     AddTornBatchesThatAreDamagedElsewhere();
     return std::move(stories_);
@@ -197,6 +198,24 @@ class Scripts {
         {kWrite, kWrite, StopAhead(kBroker0, StopKind::kKill), step::Backup{}, kWrite,
          step::Start{kBroker0}, Kill(kBroker2), kWrite, step::FailOver{},
          Hurt(0, "directory: older copy"), kStartAll, Kill(kAllBrokers), kStartAll});
+  }
+
+  // The leader's hole begins among deleted records, so only the scrub can put batches there.
+  void AddHolesAcrossTheLogStart() {
+    Setting large = setting_;
+    large.value_bytes = 900;
+    // Another replica has the same bad sector, and must say so.
+    Add("bad_sector_on_two_replicas", large,
+        {kWrite, kWrite, kWrite, kWrite, kWrite, step::DeleteRecords{0, 20},
+         step::Stop{kBroker0, StopKind::kClean}, StopAhead(~kBroker0, StopKind::kPowerLossOfAll),
+         Hurt(1, ".log: bad sector"), Hurt(0, ".log: bad sector"), kStartAll});
+    // It has an open transaction, which the leader's state lacks after the repair.
+    large.uses_journal = true;
+    Add("transaction_in_accepted_hole", large,
+        {kWrite, StopAhead(kAllBrokers, StopKind::kPowerLossOfAll), kStartAll,
+         Keyed(0, Content::kTransactional), kWrite, Kill(kAllBrokers), kStartAll,
+         step::DeleteRecords{0, 45}, StopAhead(kAllBrokers, StopKind::kKill),
+         Hurt(0, ".log: foreign file"), kStartAll});
   }
 
   // With these seeds, the power failure tears the offsets 2 to 5 out of a log that ends at 8. Its

@@ -151,6 +151,16 @@ TEST_F(ShorterLogTest, BatchesBehindOneThatWasReplacedFillNothing) {
   EXPECT_EQ(ReasonOf(Read(11)), Reason::kCorruptLog);
 }
 
+TEST_F(IntactCopyTest, APostponedRepairGoesOnWithoutAReaderWhenTheReplicaIsBack) {
+  pair_.Connect(false);
+  Zero(kFirst, 3, 4);
+  Read(3).IgnoreError();
+  pair_.Run(20, kRepairAgainAfter);
+  ASSERT_FALSE(Has(kFirst, "key3"));
+  pair_.Connect(true);
+  EXPECT_TRUE(Has(kFirst, "key3"));
+}
+
 TEST_F(IntactCopyTest, AReplicaThatGetsItsBatchBackAfterItsRefusalIsAskedAgain) {
   const BrokerId third(3);
   pair_.absent = {third};
