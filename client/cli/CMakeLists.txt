@@ -37,8 +37,8 @@ catamaran_library(
   NAME catamaran_cli_backup
   SOURCES backup/committed.cc backup/record_files.cc
   COLD backup/folder.cc backup/leaders.cc backup/manifest.cc backup/partition_restorer.cc backup/partition_saver.cc
-       backup/restore_checks.cc backup/restorer.cc backup/saver.cc backup/selection.cc backup/table_leap.cc
-       backup/workers.cc
+       backup/points.cc backup/pruner.cc backup/restore_checks.cc backup/restorer.cc backup/saver.cc
+       backup/selection.cc backup/table_leap.cc backup/vanished.cc backup/workers.cc
   DEPS catamaran_cli_cluster_file catamaran_cli_text catamaran_client
   GRPC)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
@@ -49,7 +49,8 @@ catamaran_library(
           command/group_consume.cc command/job_scheduling.cc command/last_records.cc command/produce.cc
           command/record_encoder.cc command/sending.cc command/conditional_batch.cc
   COLD command/acl/acl_command.cc command/acl/add.cc command/acl/check.cc command/acl/list.cc command/acl/remove.cc
-       command/backup/copies.cc command/backup/create.cc command/backup/restore.cc command/backup/verify.cc
+       command/backup/copies.cc command/backup/create.cc command/backup/prune.cc command/backup/restore.cc
+       command/backup/verify.cc
        command/broker/check_restart.cc command/broker/confirm_clock.cc command/broker/decommission.cc
        command/broker/describe.cc command/broker/drain.cc command/broker/list.cc command/broker/undrain.cc
        command/cluster/apply.cc command/cluster/bundle.cc command/cluster/doctor.cc command/cluster/export.cc
@@ -85,7 +86,8 @@ catamaran_library(
   DEPS catamaran_cli_backup catamaran_cli_cluster_file catamaran_cli_text catamaran_client catamaran_versions)
 catamaran_part(catamaran_cli_commands table COLD command/table/create.cc command/table/delete.cc command/table/get.cc
                command/table/list.cc command/table/lock.cc command/table/put.cc command/table/table_command.cc
-               table/guard.cc table/key_report.cc table/key_view.cc table/lease.cc table/locked_program.cc)
+               table/descendants.cc table/guard.cc table/key_report.cc table/key_view.cc table/lease.cc
+               table/locked_program.cc)
 catamaran_part(catamaran_cli_commands parser COLD command/arguments.cc command/command_tree.cc command/flags.cc
                command/help.cc EXCEPTIONS)
 target_compile_definitions(catamaran_cli_commands_cold PRIVATE CATAMARAN_VERSION="${PROJECT_VERSION}")

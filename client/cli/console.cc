@@ -199,8 +199,13 @@ absl::Status WritePrivateFile(const std::string& path, std::string_view text) {
   std::filesystem::create_directories(target.parent_path(), error);
   std::string fresh = target.string() + ".XXXXXX";
   const int fd = mkostemp(fresh.data(), O_CLOEXEC);
-  const bool done = fd >= 0 && write(fd, text.data(), text.size()) == std::ssize(text) &&
-                    fsync(fd) == 0 && std::rename(fresh.c_str(), target.c_str()) == 0;
+  // After a short write, only the next one names the cause.
+  for (ssize_t count = 0; fd >= 0 && !text.empty() && count >= 0;) {
+    count = write(fd, text.data(), text.size());
+    if (count > 0) text.remove_prefix(static_cast<size_t>(count));
+  }
+  const bool done =
+      fd >= 0 && text.empty() && fsync(fd) == 0 && std::rename(fresh.c_str(), target.c_str()) == 0;
   const std::string why = std::strerror(errno);
   if (fd >= 0) close(fd);
   if (done) return absl::OkStatus();

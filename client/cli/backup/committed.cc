@@ -100,6 +100,21 @@ absl::StatusOr<Committed> TakeCommitted(v1::PartitionData* data, Offset position
   return taken;
 }
 
+absl::Status DropRecordsBefore(Offset start, std::string* batches) {
+  std::string_view rest = *batches;
+  std::string first;  // what is left of a batch that has the start
+  while (!rest.empty()) {
+    CATAMARAN_ASSIGN_OR_RETURN(const BatchHeader header, WholeBatchAt(rest));
+    if (header.base_offset >= start) break;
+    if (header.next_offset() > start) {
+      CATAMARAN_ASSIGN_OR_RETURN(first, RecordsFrom(rest.substr(0, header.size_bytes()), start));
+    }
+    rest.remove_prefix(header.size_bytes());
+  }
+  batches->replace(0, batches->size() - rest.size(), first);
+  return absl::OkStatus();
+}
+
 uint32_t DigestOf(std::string_view batch) {
   constexpr size_t kLastDeltaAt = 23;  // the timestamps follow, and then the producer
   constexpr size_t kProducerAt = 43;

@@ -29,6 +29,9 @@ struct Committed {
 // `position` are removed from a batch that contains it. kCorruptBatch.
 absl::StatusOr<Committed> TakeCommitted(v1::PartitionData* data, Offset position);
 
+// Removes the records before `start` from whole batches. kCorruptBatch.
+absl::Status DropRecordsBefore(Offset start, std::string* batches);
+
 // Of one whole batch: its offsets, timestamps and records.
 uint32_t DigestOf(std::string_view batch);
 

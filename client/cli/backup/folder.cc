@@ -5,8 +5,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
-#include <set>
 
 #include "base/crc32c.h"
 #include "client/cli/cluster_file/model.h"
@@ -19,10 +19,15 @@ namespace {
 constexpr char kManifestName[] = "manifest.json";
 constexpr char kProgressName[] = "progress.json";
 constexpr char kClusterFilePrefix[] = "cluster-";
+// Has the former manifests, and the cluster's files that only they name. A run of 0.5.0 would
+// remove those from the folder itself.
+constexpr char kPointsFolder[] = "points";
+constexpr char kRecordsFolder[] = "records";
 constexpr char kDamagedReason[] = "BACKUP_DAMAGED";
 constexpr size_t kTopicInPathMax = 200;
 
 std::string ClusterFileName(int64_t number) { return Cat(kClusterFilePrefix, number, ".yaml"); }
+std::string PointName(int64_t number) { return Cat(kPointsFolder, "/", number, ".json"); }
 FileSum SumOf(std::string_view text) { return {std::ssize(text), Crc32c(text)}; }
 std::string LastError() { return std::generic_category().message(errno); }
 
@@ -32,6 +37,18 @@ std::vector<std::string> NamesIn(const std::string& path) {
   for (std::filesystem::directory_iterator it(path, error), end; it != end; it.increment(error))
     names.push_back(it->path().filename());
   return names;
+}
+
+// N, if `name` begins with `before`, N and `after`.
+std::optional<int64_t> NumberBetween(std::string_view name, std::string_view before,
+                                     std::string_view after) {
+  const size_t end = name.find(after, before.size());
+  if (!name.starts_with(before) || end == name.npos) return std::nullopt;
+  return ParseInt64(name.substr(before.size(), end - before.size()));
+}
+
+std::optional<int64_t> ClusterFileNumber(std::string_view name) {
+  return NumberBetween(name, kClusterFilePrefix, ".yaml");
 }
 
 // What WritePrivateFile leaves if it's killed.
@@ -74,6 +91,21 @@ absl::Status SyncFolder(const std::string& path) {
   return folder.is_open() && fsync(folder.fd()) == 0 ? absl::OkStatus() : NotWritable(path);
 }
 
+absl::Status RemoveFrom(const std::string& folder,
+                        absl::FunctionRef<bool(std::string_view)> is_removed) {
+  bool has_removed = false;
+  for (const std::string& name : NamesIn(folder)) {
+    if (!is_removed(name)) continue;
+    const std::string path = Cat(folder, "/", name);
+    std::error_code error;
+    std::filesystem::remove_all(path, error);
+    errno = error.value();
+    if (error) return NotWritable(path);
+    has_removed = true;
+  }
+  return has_removed ? SyncFolder(folder) : absl::OkStatus();
+}
+
 absl::StatusOr<Folder> Folder::Lock(std::string path, int kind) {
   while (path.size() > 1 && path.back() == '/') path.pop_back();
   Descriptor lock(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
@@ -85,6 +117,7 @@ absl::StatusOr<Folder> Folder::Lock(std::string path, int kind) {
 }
 
 absl::StatusOr<Folder> Folder::OpenToRead(const std::string& path) { return Lock(path, LOCK_SH); }
+absl::StatusOr<Folder> Folder::OpenToPrune(const std::string& path) { return Lock(path, LOCK_EX); }
 
 absl::StatusOr<Folder> Folder::OpenForRun(const std::string& path) {
   if (mkdir(path.c_str(), 0700) == 0) {
@@ -104,12 +137,14 @@ absl::StatusOr<Folder> Folder::OpenForRun(const std::string& path) {
                        Cat("The folder \"", folder.path_, "\" isn't empty, and has no ",
                            kManifestName, ". Nothing was changed."),
                        "Pass a new folder.");
-  if (fchmod(folder.lock_.fd(), 0700) != 0) return NotWritable(folder.path_);
+  // A volume can belong to root. Each file and folder in it is private all the same.
+  if (fchmod(folder.lock_.fd(), 0700) != 0 && errno != EPERM) return NotWritable(folder.path_);
   return folder;
 }
 
 std::string Folder::PathOf(const Copy& copy) const {
-  return Cat(path_, "/records/", copy.number, "-", copy.topic.substr(0, kTopicInPathMax));
+  return Cat(path_, "/", kRecordsFolder, "/", copy.number, "-",
+             copy.topic.substr(0, kTopicInPathMax));
 }
 
 absl::StatusOr<std::optional<Manifest>> Folder::Find(std::string_view name) const {
@@ -136,9 +171,34 @@ absl::StatusOr<Manifest> Folder::LoadManifest() const {
                   "No run has finished. 'catamaran backup create' continues the last one.");
 }
 
+std::set<int64_t> Folder::ListPoints() const {
+  std::set<int64_t> numbers;
+  for (const std::string& name : NamesIn(Cat(path_, "/", kPointsFolder))) {
+    const std::optional<int64_t> number = NumberBetween(name, "", ".json");
+    if (number.has_value() && name.ends_with(".json")) numbers.insert(*number);
+  }
+  return numbers;
+}
+
+absl::StatusOr<Manifest> Folder::LoadPoint(const Manifest& last, int64_t number) const {
+  CATAMARAN_ASSIGN_OR_RETURN(std::optional<Manifest> point, Find(PointName(number)));
+  const std::string path = Cat(path_, "/", PointName(number));
+  if (!point.has_value()) return Damaged(path, "is missing");
+  if (point->backup_id != last.backup_id || point->run != number)
+    return Damaged(path, "belongs to another place or backup");
+  point->is_earlier = true;
+  return *std::move(point);
+}
+
+std::string Folder::PathOfClusterFile(const Manifest& manifest, int64_t number) const {
+  const std::string current = Cat(path_, "/", ClusterFileName(number));
+  if (!manifest.is_earlier || access(current.c_str(), F_OK) == 0) return current;
+  return Cat(path_, "/", kPointsFolder, "/", ClusterFileName(number));
+}
+
 absl::StatusOr<std::string> Folder::LoadClusterFile(const Manifest& manifest,
                                                     int64_t number) const {
-  const std::string path = Cat(path_, "/", ClusterFileName(number));
+  const std::string path = PathOfClusterFile(manifest, number);
   if (access(path.c_str(), R_OK) != 0) return NotReadable(path);
   absl::StatusOr<std::string> text = ReadSmallFile(path, cluster_file::kFileBytesMax);
   const FileSum* const sum = cluster_file::Lookup(manifest.file_sums, number);
@@ -147,7 +207,7 @@ absl::StatusOr<std::string> Folder::LoadClusterFile(const Manifest& manifest,
 }
 
 absl::Status Folder::AddFolderOf(const Copy& copy) const {
-  const std::string records = Cat(path_, "/records");
+  const std::string records = Cat(path_, "/", kRecordsFolder);
   for (const std::string& each : {records, PathOf(copy)}) {
     if (mkdir(each.c_str(), 0700) != 0 && errno != EEXIST) return NotWritable(each);
   }
@@ -155,8 +215,9 @@ absl::Status Folder::AddFolderOf(const Copy& copy) const {
 }
 
 absl::Status Folder::Store(std::string_view name, std::string_view text) const {
-  CATAMARAN_RETURN_IF_ERROR(WritePrivateFile(Cat(path_, "/", name), text));
-  return SyncFolder(path_);
+  const std::string path = Cat(path_, "/", name);
+  CATAMARAN_RETURN_IF_ERROR(WritePrivateFile(path, text));
+  return SyncFolder(path.substr(0, path.rfind('/')));
 }
 
 absl::Status Folder::AddClusterFile(std::string_view text, Manifest* manifest) const {
@@ -172,22 +233,55 @@ absl::Status Folder::StoreProgress(const Manifest& manifest) const {
   return Store(kProgressName, WriteManifest(manifest));
 }
 
-absl::Status Folder::StoreManifest(const Manifest& manifest) const {
-  CATAMARAN_RETURN_IF_ERROR(Store(kManifestName, WriteManifest(manifest)));
-  std::set<std::string> kept;
-  for (const auto& [number, sum] : manifest.file_sums) kept.insert(ClusterFileName(number));
+absl::Status Folder::FinishRun(const Manifest& manifest, std::optional<Manifest> previous) const {
+  const std::string points = Cat(path_, "/", kPointsFolder);
+  const int64_t files_before = previous.has_value() ? previous->cluster_file : 0;
+  if (previous.has_value()) {
+    if (mkdir(points.c_str(), 0700) == 0) CATAMARAN_RETURN_IF_ERROR(SyncFolder(path_));
+    previous->forgotten.clear();
+    previous->fronts.clear();
+    CATAMARAN_RETURN_IF_ERROR(Store(PointName(previous->run), WriteManifest(*previous)));
+  }
+  CATAMARAN_RETURN_IF_ERROR(ReplaceManifest(manifest));
+  // The next run repeats what a crash undoes of the rest.
   for (const std::string& name : NamesIn(path_)) {
-    std::string_view rest = name;
-    const bool is_cluster_file =
-        rest.starts_with(kClusterFilePrefix) &&
-        rest.find(".yaml") ==
-            rest.find_first_not_of("0123456789", sizeof(kClusterFilePrefix) - 1) &&
-        rest.find(".yaml") != std::string_view::npos;
-    if (name == kProgressName || IsUnfinishedManifest(name) ||
-        (is_cluster_file && !kept.contains(name)))
-      unlink(Cat(path_, "/", name).c_str());
+    const std::string path = Cat(path_, "/", name);
+    const std::optional<int64_t> number = ClusterFileNumber(name);
+    const bool is_of_point = number <= files_before && name.ends_with(".yaml");
+    if (name == kProgressName || IsUnfinishedManifest(name)) unlink(path.c_str());
+    if (!number.has_value() || (manifest.file_sums.contains(*number) && name.ends_with(".yaml")))
+      continue;
+    is_of_point ? rename(path.c_str(), Cat(points, "/", name).c_str()) : unlink(path.c_str());
   }
   return absl::OkStatus();
+}
+
+absl::Status Folder::RemoveProgress() const {
+  return RemoveFrom(path_, [](std::string_view name) { return name == kProgressName; });
+}
+
+absl::Status Folder::ReplaceManifest(const Manifest& manifest) const {
+  return Store(kManifestName, WriteManifest(manifest));
+}
+
+absl::Status Folder::RemovePoints(const std::vector<int64_t>& numbers) const {
+  return RemoveFrom(Cat(path_, "/", kPointsFolder), [&numbers](std::string_view name) {
+    return std::binary_search(numbers.begin(), numbers.end(), NumberBetween(name, "", ".json"));
+  });
+}
+
+absl::Status Folder::RemoveAllBut(const std::set<int64_t>& copies,
+                                  const std::set<int64_t>& cluster_files) const {
+  for (const std::string& folder : {path_, Cat(path_, "/", kPointsFolder)}) {
+    CATAMARAN_RETURN_IF_ERROR(RemoveFrom(folder, [&](std::string_view name) {
+      const std::optional<int64_t> number = ClusterFileNumber(name);
+      return number.has_value() && !cluster_files.contains(*number);
+    }));
+  }
+  return RemoveFrom(Cat(path_, "/", kRecordsFolder), [&](std::string_view name) {
+    const std::optional<int64_t> number = NumberBetween(name, "", "-");
+    return number.has_value() && !copies.contains(*number);
+  });
 }
 
 }  // namespace catamaran::cli::backup

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <optional>
+#include <set>
 
+#include "absl/functional/function_ref.h"
 #include "client/cli/backup/manifest.h"
 
 namespace catamaran::cli::backup {
@@ -32,14 +34,18 @@ bool IsDamage(const absl::Status& status);
 absl::Status NotReadable(const std::string& path);
 absl::Status NotWritable(const std::string& path);
 absl::Status SyncFolder(const std::string& path);
+// Removes the entries of a folder that `is_removed` chooses by their names, and syncs that.
+absl::Status RemoveFrom(const std::string& folder,
+                        absl::FunctionRef<bool(std::string_view)> is_removed);
 
-// It holds the folder's lock for as long as it lives: a run alone, and readers together. Its const
-// methods are thread-safe.
+// It holds the folder's lock for as long as it lives: a run or a pruning alone, and readers
+// together. Its const methods are thread-safe.
 class Folder {
  public:
-  // Creates it if its parent exists. It must be empty or a backup, and only its owner can read it
-  // afterwards.
+  // Creates it if its parent exists. It must be empty or a backup, and only the caller can read
+  // what is in it afterwards.
   static absl::StatusOr<Folder> OpenForRun(const std::string& path);
+  static absl::StatusOr<Folder> OpenToPrune(const std::string& path);
   static absl::StatusOr<Folder> OpenToRead(const std::string& path);
 
   const std::string& path() const { return path_; }
@@ -50,15 +56,26 @@ class Folder {
   absl::StatusOr<std::optional<Manifest>> FindProgress() const;
   // Fails if no run has finished.
   absl::StatusOr<Manifest> LoadManifest() const;
+  std::string PathOfClusterFile(const Manifest& manifest, int64_t number) const;
   absl::StatusOr<std::string> LoadClusterFile(const Manifest& manifest, int64_t number) const;
+  // The former manifests, as they are stored. points.h reads them as the backup is now.
+  std::set<int64_t> ListPoints() const;
+  absl::StatusOr<Manifest> LoadPoint(const Manifest& last, int64_t number) const;
 
   // All of these sync what they write.
   absl::Status AddFolderOf(const Copy& copy) const;
   // It becomes the latest one of `manifest`.
   absl::Status AddClusterFile(std::string_view text, Manifest* manifest) const;
   absl::Status StoreProgress(const Manifest& manifest) const;
-  // Finishes a run, and removes the cluster's files that `manifest` doesn't name.
-  absl::Status StoreManifest(const Manifest& manifest) const;
+  // `previous` becomes an earlier point.
+  absl::Status FinishRun(const Manifest& manifest, std::optional<Manifest> previous) const;
+
+  // The steps of a pruning.
+  absl::Status RemoveProgress() const;
+  absl::Status ReplaceManifest(const Manifest& manifest) const;
+  absl::Status RemovePoints(const std::vector<int64_t>& numbers) const;
+  absl::Status RemoveAllBut(const std::set<int64_t>& copies,
+                            const std::set<int64_t>& cluster_files) const;
 
  private:
   Folder(std::string path, Descriptor lock) : path_(std::move(path)), lock_(std::move(lock)) {}

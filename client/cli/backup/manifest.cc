@@ -1,6 +1,7 @@
 #include "client/cli/backup/manifest.h"
 
 #include <limits>
+#include <set>
 
 #include "base/crc32c.h"
 #include "base/varint.h"
@@ -10,10 +11,11 @@
 namespace catamaran::cli::backup {
 namespace {
 
+constexpr int64_t kRunsMax = 100'000'000;  // 190 years with one each minute
 constexpr const char* kEndingNames[] = {"current",   "deleted",    "recreated",
                                         "truncated", "tombstones", "damaged"};
 
-// Each list of fields serves both directions.
+// Each list of fields serves both directions. A manifest of 0.5.0 lacks the optional ones.
 void FieldsOf(auto& field, SavedPartition& partition) {
   field("start_offset", partition.start);
   field("end_offset", partition.end);
@@ -31,6 +33,9 @@ void FieldsOf(auto& field, SavedPartition& partition) {
   field("last_batch", partition.last_batch);
   field("last_digest", partition.last_digest);
   field("tombstones_from", partition.tombstones_from);
+  field.Optional("log_start", partition.log_start, Offset(0));
+  field.Optional("missed_before", partition.missed_before,
+                 partition.missed > 0 ? partition.end : Offset(0));
 }
 
 void FieldsOf(auto& field, Keeping& keeping) {
@@ -46,7 +51,20 @@ void FieldsOf(auto& field, Copy& copy) {
   field("effective_settings", copy.keeping);
   field("saved_at_ms", copy.saved_at);
   field("lacks", copy.lacks);
+  field.Optional("predates_compaction", copy.predates_compaction, false);
   field("partitions", copy.partitions);
+}
+
+void FieldsOf(auto& field, Front& front) {
+  field("copy", front.copy);
+  field("partition", front.partition);
+  field("file", front.file);
+  field("start_offset", front.start);
+  field("bytes", front.bytes);
+  field("checksum", front.checksum);
+  field("replaced_checksum", front.replaced_checksum);
+  field("replaced_bytes", front.replaced_bytes);
+  field("erased_records", front.erased_records);
 }
 
 void FieldsOf(auto& field, std::pair<int64_t, FileSum>& file) {
@@ -68,6 +86,13 @@ void FieldsOf(auto& field, Manifest& manifest) {
   manifest.file_sums = {files.begin(), files.end()};
   field("last_copy", manifest.last_copy);
   field("copies", manifest.copies);
+  field.Optional("feature_level", manifest.feature_level, int64_t{0});
+  field.Optional("first_point", manifest.first_point, manifest.run);
+  field.Optional("forgotten_copies", manifest.forgotten, {});
+  std::vector<Front> fronts;
+  for (const auto& [place, front] : manifest.fronts) fronts.push_back(front);
+  field.Optional("fronts", fronts, {});
+  for (const Front& front : fronts) manifest.fronts[{front.copy, front.partition}] = front;
 }
 
 struct FieldWriter {
@@ -77,7 +102,7 @@ struct FieldWriter {
       return value.ToString();
     } else if constexpr (std::is_same_v<T, Ending>) {
       return NameOf(value);
-    } else if constexpr (std::is_same_v<T, uint32_t>) {
+    } else if constexpr (std::is_same_v<T, uint32_t> || std::is_same_v<T, int32_t>) {
       return int64_t{value};
     } else if constexpr (requires { value.emplace_back(); }) {
       Value::Array items;
@@ -92,6 +117,10 @@ struct FieldWriter {
     }
   }
   void operator()(const char* name, auto& value) { members.emplace_back(name, Of(value)); }
+  template <class T>
+  void Optional(const char* name, T& value, T) {
+    (*this)(name, value);
+  }
 
   Value::Object members;
 };
@@ -134,6 +163,11 @@ struct FieldReader {
     const Value* const found = object.Find(name);
     is_ok = is_ok && found != nullptr && Take(*found, &value);
   }
+  template <class T>
+  void Optional(const char* name, T& value, T otherwise) {
+    if (object.Find(name) != nullptr) return (*this)(name, value);
+    value = std::move(otherwise);
+  }
 
   const Value& object;
   bool is_ok = true;
@@ -141,11 +175,10 @@ struct FieldReader {
 
 // A topic's name becomes part of a path.
 bool IsSound(const Copy& copy, const Manifest& manifest) {
-  constexpr char kLetters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
   const auto is_sound = [](const SavedPartition& each) {
-    return each.start >= Offset(0) && each.start <= each.end;
+    return each.start >= Offset(0) && each.start <= each.end && each.log_start <= each.end;
   };
-  return !copy.topic.empty() && copy.topic.find_first_not_of(kLetters) == std::string::npos &&
+  return !copy.topic.empty() && copy.topic.find_first_not_of(kTopicLetters) == std::string::npos &&
          manifest.file_sums.contains(copy.cluster_file) && !copy.partitions.empty() &&
          std::all_of(copy.partitions.begin(), copy.partitions.end(), is_sound);
 }
@@ -172,15 +205,43 @@ Tally Copy::Total() const {
   return total;
 }
 
-int64_t Copy::FileBytes() const {
+const Front* Manifest::FrontOf(const Copy& copy, size_t partition) const {
+  const auto found = fronts.find({copy.number, static_cast<int32_t>(partition)});
+  return found == fronts.end() ? nullptr : &found->second;
+}
+
+Offset Manifest::FirstOffsetOf(const Copy& copy, size_t partition) const {
+  const Front* const front = FrontOf(copy, partition);
+  return front != nullptr ? front->start : copy.partitions[partition].start;
+}
+
+int64_t Manifest::RecordsOf(const Copy& copy) const {
+  int64_t records = 0;
+  for (size_t i = 0; i < copy.partitions.size(); ++i) {
+    const Front* const front = FrontOf(copy, i);
+    records += copy.partitions[i].tally.records - (front != nullptr ? front->erased_records : 0);
+  }
+  return records;
+}
+
+int64_t Manifest::FileBytesOf(const Copy& copy) const {
   int64_t bytes = 0;
-  for (const SavedPartition& each : partitions) bytes += each.file_bytes;
+  for (size_t i = 0; i < copy.partitions.size(); ++i) {
+    bytes += copy.partitions[i].file_bytes;
+    if (const Front* const front = FrontOf(copy, i)) bytes += front->bytes - front->replaced_bytes;
+  }
   return bytes;
+}
+
+void Manifest::DropUnusedFileSums() {
+  std::set<int64_t> used = {cluster_file};
+  for (const Copy& copy : copies) used.insert(copy.cluster_file);
+  std::erase_if(file_sums, [&](const auto& each) { return !used.contains(each.first); });
 }
 
 std::string WriteManifest(const Manifest& manifest) {
   Manifest fields = manifest;
-  FieldWriter writer{{{"format", kBackupFormat}}};
+  FieldWriter writer{{{"format", manifest.fronts.empty() ? int64_t{1} : kBackupFormat}}};
   FieldsOf(writer, fields);
   const std::string rest = WriteJsonPretty(Value(std::move(writer.members))).substr(2);
   return HeadOf(rest) + rest;
@@ -197,10 +258,11 @@ absl::StatusOr<Manifest> ReadManifest(std::string_view text) {
   reader("format", format);
   if (format > kBackupFormat)
     return absl::UnimplementedError(
-        Cat("has format ", format, ", and this version reads format ", kBackupFormat));
+        Cat("has format ", format, ", and this version reads up to format ", kBackupFormat));
   Manifest manifest;
   FieldsOf(reader, manifest);
   for (const Copy& copy : manifest.copies) reader.is_ok &= IsSound(copy, manifest);
+  reader.is_ok &= manifest.first_point <= manifest.run && manifest.run <= kRunsMax;
   if (!reader.is_ok) return absl::DataLossError("isn't a valid manifest");
   return manifest;
 }

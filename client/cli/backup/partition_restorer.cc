@@ -16,22 +16,29 @@ class PartitionRestorer {
       : leaders_(leaders), activity_(activity), order_(order), saved_(order.saved) {}
 
   RestoreOutcome Run() {
-    outcome_.records = saved_.tally.records;
-    if (saved_.end == Offset(0)) return outcome_;
-    absl::Status& status = outcome_.status = order_.sends ? SendAll() : absl::OkStatus();
-    for (int i = 0; i < kRewindsMax && has_rewound_; ++i) status = SendAll();
+    absl::Status& status = outcome_.status;
+    if (saved_.end > Offset(0)) status = SendAll(/*asks_for_end=*/!order_.is_new);
+    for (int i = 0; i < kRewindsMax && has_rewound_; ++i) status = SendAll(/*asks_for_end=*/true);
+    outcome_.records = outcome_.saved_records = expected_.tally.records;
+    outcome_.oldest = expected_.oldest;
     if (status.ok() && order_.counts) status = Count();
     return outcome_;
   }
 
  private:
-  absl::Status SendAll() {
+  // Only its files say what a trimmed partition has. So they are read even if the log has it all.
+  absl::Status SendAll(bool asks_for_end) {
     has_rewound_ = false;
     pending_ = {};
-    CATAMARAN_ASSIGN_OR_RETURN(
-        log_end_, leaders_->Append(order_.name, Offset(0), Offset(0), &pending_.batches));
-    if (log_end_ >= saved_.end) return absl::OkStatus();
-    for (int64_t file = FileWith(order_.files, saved_, log_end_); file < saved_.files; ++file) {
+    if (saved_.is_trimmed) expected_ = {};
+    log_end_ = order_.sends ? Offset(0) : saved_.end;
+    if (order_.sends && asks_for_end) {
+      CATAMARAN_ASSIGN_OR_RETURN(
+          log_end_, leaders_->Append(order_.name, Offset(0), Offset(0), &pending_.batches));
+    }
+    if (log_end_ >= saved_.end && !saved_.is_trimmed) return absl::OkStatus();
+    const Offset from = saved_.is_trimmed ? saved_.start : log_end_;
+    for (int64_t file = FileWith(order_.files, saved_, from); file < saved_.files; ++file) {
       const absl::Status status =
           ReadRecordFile(order_.files, saved_, file, [this](Frame& frame) { return Take(frame); });
       if (status.ok()) continue;
@@ -43,6 +50,11 @@ class PartitionRestorer {
   }
 
   absl::Status Take(Frame& frame) {
+    if (saved_.is_trimmed) {
+      if (frame.next <= saved_.start) return absl::OkStatus();
+      CATAMARAN_RETURN_IF_ERROR(DropRecordsBefore(saved_.start, &frame.batches));
+      CATAMARAN_RETURN_IF_ERROR(CountBatches(frame.batches, &expected_));
+    }
     if (frame.next <= log_end_) return absl::OkStatus();
     if (pending_.batches.size() + frame.batches.size() > kRestoreCallBytes)
       CATAMARAN_RETURN_IF_ERROR(Flush());
@@ -82,16 +94,17 @@ class PartitionRestorer {
       position = taken.frame.next;
     }
     outcome_.records = found.tally.records;
-    if (found.tally == saved_.tally) return absl::OkStatus();
-    if (!order_.sends && found.tally.records < saved_.tally.records) return absl::OkStatus();
+    if (found.tally == expected_.tally) return absl::OkStatus();
+    if (!order_.sends && found.tally.records < expected_.tally.records) return absl::OkStatus();
     // An earlier attempt can have met the damage.
-    if (order_.accepts_loss && found.tally.records < saved_.tally.records && IsLossInFiles())
+    if (order_.accepts_loss && found.tally.records < expected_.tally.records && IsLossInFiles())
       return absl::OkStatus();
-    return MakeFailure(absl::StatusCode::kDataLoss, "COUNT_DIFFERS",
-                       Cat("It has ", FormatCount(found.tally.records), " of ",
-                           Plural(saved_.tally.records, "saved record"),
-                           found.tally.records == saved_.tally.records ? ", but other ones." : "."),
-                       "Repeat the command. If that doesn't help, delete the new topic first.");
+    return MakeFailure(
+        absl::StatusCode::kDataLoss, "COUNT_DIFFERS",
+        Cat("It has ", FormatCount(found.tally.records), " of ",
+            Plural(expected_.tally.records, "saved record"),
+            found.tally.records == expected_.tally.records ? ", but other ones." : "."),
+        "Repeat the command. If that doesn't help, delete the new topic first.");
   }
 
   bool IsLossInFiles() {
@@ -106,6 +119,7 @@ class PartitionRestorer {
   Activity* const activity_;
   const RestoreOrder& order_;
   const SavedPartition& saved_;
+  SavedPartition expected_ = saved_;  // only its tally and its oldest time count
   Offset log_end_{0};
   Frame pending_;  // continues the log
   bool has_rewound_ = false;

@@ -13,11 +13,14 @@ struct RestoreOrder {
   bool accepts_loss = false;  // of the records in damaged files
   bool sends = true;  // false: an earlier command has finished the topic, so a lack is no error
   bool counts = true;
+  bool is_new = false;  // this command has created the log
 };
 
 struct RestoreOutcome {
   absl::Status status;
   int64_t records = 0;                // that the log has
+  int64_t saved_records = 0;          // that it should have
+  TimestampMs oldest = kNoTimestamp;  // of those, as in SavedPartition
   int64_t log_bytes = 0;              // with the empty batches for its unused offsets
   std::vector<absl::Status> damages;  // that were accepted, at most kDamagesShownMax
 };

@@ -34,6 +34,7 @@ class PartitionSaver {
   }
   bool Publish() {
     outcome_.write = writer_.Close();
+    saved_.log_start = std::min(order_.log_start, saved_.end);
     if (outcome_.write.ok()) order_.publish(saved_);
     return outcome_.write.ok();
   }
@@ -113,7 +114,8 @@ class PartitionSaver {
   }
 
   bool Add(const Committed& taken) {
-    const int64_t missed = position_ - saved_.end + taken.given_up;
+    const int64_t missed = (order_.minds_deletions ? position_ - saved_.end : 0) + taken.given_up;
+    if (missed > 0) saved_.missed_before = position_ + taken.given_up;
     saved_.missed += missed;
     saved_.newly_missed += missed;
     outcome_.write = writer_.Add(taken);

@@ -11,6 +11,8 @@ struct SaveOrder {
   FileSet files;
   Codec codec = Codec::kNone;
   Offset target{0};                    // the high watermark when the run began
+  Offset log_start{0};                 // likewise
+  bool minds_deletions = true;         // of records that it hasn't saved yet
   MonotonicTime waits_until = kNever;  // for transactions that were open then
   Duration patience{0};                // with other fetches that bring nothing
   // Gets each state whose files are all synced.

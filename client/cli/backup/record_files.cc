@@ -13,6 +13,8 @@ namespace catamaran::cli::backup {
 namespace {
 
 constexpr std::string_view kFileMagic = "CATBAK01";
+constexpr std::string_view kRecordsSuffix = ".records";
+constexpr std::string_view kFrontInfix = "-from-";
 constexpr size_t kFileHeadBytes = 60;
 constexpr size_t kFrameHeadBytes = 21;
 constexpr size_t kChecksumBytes = sizeof(uint32_t);  // the last field of both
@@ -109,12 +111,18 @@ class FileCursor {
 
 FileSet FileSet::Of(const Folder& folder, const Manifest& manifest, const Copy& copy,
                     size_t index) {
-  return {folder.PathOf(copy), manifest.backup_id, copy.number, static_cast<int32_t>(index)};
+  FileSet files{folder.PathOf(copy), manifest.backup_id, copy.number, static_cast<int32_t>(index)};
+  if (const Front* const front = manifest.FrontOf(copy, index)) files.front = *front;
+  return files;
 }
 
-std::string FileSet::PathOf(int64_t file) const {
-  return Cat(folder, "/", partition, "-", file, ".records");
+std::string FileSet::NameOf(int64_t file) const {
+  const bool is_front = front.has_value() && file == front->file;
+  return Cat(partition, "-", file, is_front ? Cat(kFrontInfix, front->start.value()) : "",
+             kRecordsSuffix);
 }
+
+std::string FileSet::PathOf(int64_t file) const { return Cat(folder, "/", NameOf(file)); }
 
 absl::Status FileWriter::Open() {
   const std::string path = files_.PathOf(partition_.files);
@@ -186,8 +194,12 @@ void FileWriter::RemoveLeftovers() const {
   for (int64_t file = partition_.files; unlink(files_.PathOf(file).c_str()) == 0;) ++file;
 }
 
-absl::Status ReadRecordFile(const FileSet& files, const SavedPartition& partition, int64_t number,
-                            absl::FunctionRef<absl::Status(Frame&)> take) {
+namespace {
+
+// As ReadRecordFile(). Returns the checksum by which the next file continues it.
+absl::StatusOr<uint32_t> ReadAndLink(const FileSet& files, const SavedPartition& partition,
+                                     int64_t number, absl::FunctionRef<absl::Status(Frame&)> take) {
+  constexpr char kIsAnother[] = "isn't the one that the manifest names";
   FileCursor cursor(files, number);
   CATAMARAN_RETURN_IF_ERROR(cursor.Open().status());
   for (Frame frame;;) {
@@ -195,20 +207,42 @@ absl::Status ReadRecordFile(const FileSet& files, const SavedPartition& partitio
     if (!has_frame) break;
     CATAMARAN_RETURN_IF_ERROR(take(frame));
   }
+  uint32_t link = cursor.checksum();
+  if (files.front.has_value() && number == files.front->file) {
+    if (link != files.front->checksum) return Damaged(files.PathOf(number), kIsAnother);
+    link = files.front->replaced_checksum;
+  }
   // If the next file can't be read, that one is named.
   const absl::StatusOr<FileHead> next = number + 1 == partition.files
                                             ? FileHead{partition.end, partition.checksum}
                                             : FileCursor(files, number + 1).Open();
-  if (!next.ok() || next->previous == cursor.checksum()) return absl::OkStatus();
+  if (!next.ok() || next->previous == link) return link;
   return Damaged(files.PathOf(number),
                  number + 1 == partition.files
-                     ? "isn't the one that the manifest names"
+                     ? kIsAnother
                      : Cat("and \"", files.PathOf(number + 1), "\" are from different runs"));
 }
 
+// A missing file counts as empty.
+int64_t BytesOfFiles(const FileSet& files, int64_t from, int64_t to) {
+  int64_t bytes = 0;
+  for (int64_t number = from; number < to; ++number) {
+    struct stat found = {};
+    if (stat(files.PathOf(number).c_str(), &found) == 0) bytes += found.st_size;
+  }
+  return bytes;
+}
+
+}  // namespace
+
+absl::Status ReadRecordFile(const FileSet& files, const SavedPartition& partition, int64_t number,
+                            absl::FunctionRef<absl::Status(Frame&)> take) {
+  return ReadAndLink(files, partition, number, take).status();
+}
+
 int64_t FileWith(const FileSet& files, const SavedPartition& partition, Offset offset) {
-  int64_t found = 0;
-  for (int64_t number = 1; number < partition.files; ++number) {
+  int64_t found = files.first_file();
+  for (int64_t number = found + 1; number < partition.files; ++number) {
     const absl::StatusOr<FileHead> head = FileCursor(files, number).Open();
     if (head.ok() && head->from > offset) break;
     if (head.ok()) found = number;
@@ -220,8 +254,8 @@ std::vector<absl::Status> VerifyFiles(const FileSet& files, const SavedPartition
                                       absl::FunctionRef<void(int64_t)> on_frame) {
   std::vector<absl::Status> damages;
   SavedPartition counted;
-  for (int64_t number = 0; number < partition.files && damages.size() < kDamagesShownMax;
-       ++number) {
+  for (int64_t number = files.first_file();
+       number < partition.files && damages.size() < kDamagesShownMax; ++number) {
     const absl::Status status = ReadRecordFile(files, partition, number, [&](Frame& frame) {
       on_frame(std::ssize(frame.batches));
       if (CountBatches(frame.batches, &counted).ok()) return absl::OkStatus();
@@ -229,20 +263,62 @@ std::vector<absl::Status> VerifyFiles(const FileSet& files, const SavedPartition
     });
     if (!status.ok()) damages.push_back(status);
   }
-  if (damages.empty() && counted.tally != partition.tally)
+  // The tally includes erased records.
+  if (damages.empty() && !files.front.has_value() && counted.tally != partition.tally)
     damages.push_back(
         Damaged(files.PathOf(0), "and those after it lack records that the manifest counts"));
   return damages;
 }
 
 std::vector<absl::Status> GlanceAtFiles(const FileSet& files, const SavedPartition& partition) {
-  int64_t bytes = 0;
-  for (int64_t number = 0; number < partition.files; ++number) {
-    struct stat found = {};
-    if (stat(files.PathOf(number).c_str(), &found) == 0) bytes += found.st_size;
-  }
-  if (bytes == partition.file_bytes) return {};
+  const Front front = files.front.value_or(Front());
+  const int64_t expected = partition.file_bytes - front.replaced_bytes + front.bytes;
+  if (BytesOfFiles(files, front.file, partition.files) == expected) return {};
   return VerifyFiles(files, partition, [](int64_t) {});
+}
+
+absl::StatusOr<Front> WriteFront(const FileSet& files, const SavedPartition& partition,
+                                 Offset start) {
+  FileSet replacing = files;
+  Front& front = replacing.front.emplace(
+      Front{files.copy, files.partition, FileWith(files, partition, start - 1), start});
+  SavedPartition read;
+  const auto count = [&read](Frame& frame) { return CountBatches(frame.batches, &read); };
+  // Damage in these only makes the number of erased records too low.
+  for (int64_t number = files.first_file(); number < front.file; ++number)
+    ReadRecordFile(files, partition, number, count).IgnoreError();
+
+  SavedPartition written{.end = start, .files = front.file};
+  FileWriter writer(replacing, Codec::kZstd, &written);
+  CATAMARAN_RETURN_IF_ERROR(writer.Add({.frame = {.next = start}}));  // no other one might follow
+  const auto keep_rest = [&](Frame& frame) -> absl::Status {
+    CATAMARAN_RETURN_IF_ERROR(count(frame));
+    if (frame.next <= start) return absl::OkStatus();
+    CATAMARAN_RETURN_IF_ERROR(DropRecordsBefore(start, &frame.batches));
+    return writer.Add({.frame = {frame.next, frame.batches}, .has_uncompressed = true});
+  };
+  CATAMARAN_ASSIGN_OR_RETURN(front.replaced_checksum,
+                             ReadAndLink(files, partition, front.file, keep_rest));
+  CATAMARAN_RETURN_IF_ERROR(writer.Close());
+  front.bytes = written.file_bytes;
+  front.checksum = written.checksum;
+  front.replaced_bytes = std::max<int64_t>(
+      partition.file_bytes - BytesOfFiles(files, front.file + 1, partition.files), 0);
+  front.erased_records =
+      files.front.value_or(Front()).erased_records + read.tally.records - written.tally.records;
+  return front;
+}
+
+absl::Status RemoveReplacedFiles(const Folder& folder, const Manifest& manifest, const Copy& copy) {
+  return RemoveFrom(folder.PathOf(copy), [&](std::string_view name) {
+    if (!name.ends_with(kRecordsSuffix)) return false;
+    const std::vector<std::string> parts = Split(name.substr(0, name.find('.')), '-');
+    const std::optional<int64_t> index = parts.size() < 2 ? std::nullopt : ParseInt64(parts[0]);
+    const std::optional<int64_t> file = parts.size() < 2 ? std::nullopt : ParseInt64(parts[1]);
+    if (!index.has_value() || !file.has_value()) return false;
+    const FileSet files = FileSet::Of(folder, manifest, copy, static_cast<size_t>(*index));
+    return *file < files.first_file() || name != files.NameOf(*file);
+  });
 }
 
 }  // namespace catamaran::cli::backup

@@ -16,12 +16,15 @@ inline constexpr int64_t kFileBatchBytes = 64 << 20;
 // Which partition the files belong to.
 struct FileSet {
   static FileSet Of(const Folder& folder, const Manifest& manifest, const Copy& copy, size_t index);
+  std::string NameOf(int64_t file) const;
   std::string PathOf(int64_t file) const;
+  int64_t first_file() const { return front.has_value() ? front->file : 0; }
 
   std::string folder;
   Uuid backup_id;
   int64_t copy = 0;
   int32_t partition = 0;
+  std::optional<Front> front = {};
 };
 
 // Adds files to a partition, on one thread. After an error, drop it and `partition`.
@@ -58,7 +61,7 @@ class FileWriter {
 absl::Status ReadRecordFile(const FileSet& files, const SavedPartition& partition, int64_t number,
                             absl::FunctionRef<absl::Status(Frame&)> take);
 
-// The last file that is known to begin at or before `offset`, or 0.
+// The last file that is known to begin at or before `offset`, or the first one.
 int64_t FileWith(const FileSet& files, const SavedPartition& partition, Offset offset);
 
 // Reads all files, and returns what is wrong with them. `on_frame` gets each frame's batch bytes.
@@ -67,5 +70,11 @@ std::vector<absl::Status> VerifyFiles(const FileSet& files, const SavedPartition
                                       absl::FunctionRef<void(int64_t)> on_frame);
 // The same, but it reads the files only if one is missing or their size is wrong.
 std::vector<absl::Status> GlanceAtFiles(const FileSet& files, const SavedPartition& partition);
+
+// Writes and syncs a first file without the records before `start`, beside those that it replaces.
+absl::StatusOr<Front> WriteFront(const FileSet& files, const SavedPartition& partition,
+                                 Offset start);
+// Removes the files of a copy that the manifest's fronts replace, and fronts that it doesn't name.
+absl::Status RemoveReplacedFiles(const Folder& folder, const Manifest& manifest, const Copy& copy);
 
 }  // namespace catamaran::cli::backup

@@ -50,12 +50,18 @@ absl::Status Restorer::Choose() {
     if (!file->topics || !file->topics->contains(copy->topic))
       return absl::DataLossError(Cat("The backup lacks the settings of topic ", copy->topic, "."));
     const std::string& name = options_.new_name.empty() ? copy->topic : options_.new_name;
-    topics_.push_back({.source = {copy, file, name}, .records = copy->Total().records});
+    cluster_file::Settings& settings =
+        files_.at(copy->cluster_file).topics->at(copy->topic).settings;
+    for (const auto& [setting, value] : options_.settings) settings[setting] = value;
+    RestoredTopic& topic = topics_.emplace_back();
+    topic.copy = AsRestored(*copy);
+    topic.source = {topic.copy.get(), file, name};
+    topic.records = topic.saved_records = manifest_.RecordsOf(*copy);
     names.insert(copy->topic);
   }
   // After a mistake, the latest copy can be of the empty topic that a producer has created.
   for (const Copy& other : manifest_.copies) {
-    const int64_t records = other.Total().records;
+    const int64_t records = manifest_.RecordsOf(other);
     if (options_.copy != 0 || records == 0 || (!is_whole() && !names.contains(other.topic)) ||
         other.ending == Ending::kNone || IsIn(copies, &other))
       continue;
@@ -65,6 +71,20 @@ absl::Status Restorer::Choose() {
                                " does that."));
   }
   return absl::OkStatus();
+}
+
+std::unique_ptr<Copy> Restorer::AsRestored(const Copy& saved) const {
+  auto copy = std::make_unique<Copy>(saved);
+  for (auto& [setting, value] : copy->keeping.values) {
+    if (options_.settings.contains(setting)) value = options_.settings.at(setting);
+  }
+  for (size_t i = 0; i < copy->partitions.size(); ++i) {
+    SavedPartition& partition = copy->partitions[i];
+    const Offset first = manifest_.FirstOffsetOf(saved, i);
+    const Offset start = options_.includes_deleted ? first : std::max(first, partition.log_start);
+    partition.is_trimmed = std::exchange(partition.start, start) < start;
+  }
+  return copy;
 }
 
 void Restorer::CheckBackup(Refusals* refusals) {
@@ -86,7 +106,8 @@ void Restorer::CheckBackup(Refusals* refusals) {
     for (const std::string& what : topic.lost) lacks(what);
     int64_t missed = 0;
     for (size_t i = 0; i < copy.partitions.size(); ++i) {
-      missed += copy.partitions[i].missed;
+      if (copy.partitions[i].missed_before > copy.partitions[i].start)
+        missed += copy.partitions[i].missed;
       if (options_.accepts_loss) continue;
       clients_.console->Progress(Cat("Looking at the files of ", copy.topic));
       for (const absl::Status& damage :

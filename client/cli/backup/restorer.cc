@@ -15,10 +15,9 @@ using State = RestoredTopic::State;
 // It would refuse the retention, and the deletion of a topic whose restore is given up.
 constexpr char kProtectedSetting[] = "protected";
 constexpr Duration kSealPause = std::chrono::milliseconds(20);
-
-bool Compacts(const Copy& copy) {
-  return copy.keeping.values.at("cleanup.policy").find("compact") != std::string::npos;
-}
+// Such partitions take little memory, and the broker syncs their writes together.
+constexpr int64_t kSmallPartitionBytesMax = 128 << 10;
+constexpr size_t kSmallPartitionsAtOnce = 128;
 
 }  // namespace
 
@@ -71,7 +70,7 @@ absl::Status Restorer::Ask(RestoredTopic* topic, Asks asks) const {
   }
   if (asks == Asks::kFinish && !options_.leaves_no_leap &&
       TableSettingOf(topic->source) == "write") {
-    const TableLeap leap = PlanTableLeap(manifest_, copy, SystemClock().WallNow());
+    const TableLeap leap = PlanTableLeap(last_, copy, SystemClock().WallNow());
     for (int i = 0; i < request.partitions_size(); ++i)
       request.mutable_partitions(i)->set_end_offset(leap.ends[static_cast<size_t>(i)].value());
   }
@@ -97,34 +96,41 @@ absl::Status Restorer::Ask(RestoredTopic* topic, Asks asks) const {
 }
 
 void Restorer::RestoreRecords() {
-  std::vector<std::pair<RestoredTopic*, size_t>> jobs;
+  using Job = std::pair<RestoredTopic*, size_t>;
+  std::vector<Job> small, large;
   int64_t bytes = 0;
   for (RestoredTopic& topic : topics_) {
     if (!topic.failure.ok()) continue;
     // K7: an earlier command can have finished it with --accept-loss.
     if (topic.state == State::kFinished &&
-        (options_.deletes_records || !topic.lost.empty() || Compacts(*topic.source.copy)))
+        (options_.deletes_records || !topic.lost.empty() || topic.copy->keeping.compacts()))
       continue;
     const Copy& copy = *topic.source.copy;
-    for (size_t i = 0; i < copy.partitions.size(); ++i) jobs.emplace_back(&topic, i);
+    for (size_t i = 0; i < copy.partitions.size(); ++i) {
+      const bool is_small = copy.partitions[i].tally.bytes <= kSmallPartitionBytesMax;
+      (is_small ? small : large).emplace_back(&topic, i);
+    }
     bytes += copy.Total().bytes * (topic.state == State::kBegun ? 2 : 1);
-    topic.records = 0;
+    topic.records = topic.saved_records = 0;
   }
   Activity activity;
   Leaders leaders(options_.client, clients_.admin, &activity);
   Mutex mutex;  // guards the topics' results
-  const auto job = [&](size_t i) {
-    RestoredTopic& topic = *jobs[i].first;
-    const size_t index = jobs[i].second;
+  const auto restore = [&](const Job& job) {
+    RestoredTopic& topic = *job.first;
+    const size_t index = job.second;
     const Copy& copy = *topic.source.copy;
     const RestoreOrder order{{topic.source.name, topic.id, static_cast<int32_t>(index)},
                              FileSet::Of(folder_, manifest_, copy, index),
                              copy.partitions[index],
                              options_.accepts_loss,
                              /*sends=*/topic.state != State::kFinished,
-                             /*counts=*/topic.state != State::kFinishing};
+                             /*counts=*/topic.state != State::kFinishing,
+                             /*is_new=*/topic.found == State::kNew};
     const RestoreOutcome outcome = RestorePartition(&leaders, &activity, order);
     MutexLock lock(&mutex);
+    topic.saved_records += outcome.saved_records;
+    topic.copy->partitions[index].oldest = outcome.oldest;
     if (!outcome.status.ok()) {
       const Failure why = DescribeFailure(outcome.status);
       return topic.failure.Update(
@@ -136,15 +142,18 @@ void Restorer::RestoreRecords() {
     topic.log_bytes = std::max(topic.log_bytes, outcome.log_bytes);
     for (const absl::Status& damage : outcome.damages)
       topic.lost.push_back(DescribeFailure(damage).message);
-    if (outcome.records < order.saved.tally.records)
+    if (outcome.records < outcome.saved_records)
       topic.lost.push_back(Cat("Partition ", order.name.Text(), " lacks ",
-                               Plural(order.saved.tally.records - outcome.records, "record"), "."));
+                               Plural(outcome.saved_records - outcome.records, "record"), "."));
   };
-  RunWork(clients_.console, &activity,
-          {.doing = "Restoring and reading back",
-           .partitions = jobs.size(),
-           .bytes = bytes,
-           .job = job});
+  for (const std::vector<Job>* jobs : {&small, &large}) {
+    RunWork(clients_.console, &activity,
+            {.doing = "Restoring and reading back",
+             .partitions = jobs->size(),
+             .bytes = bytes,
+             .at_once = jobs == &small ? kSmallPartitionsAtOnce : kPartitionsAtOnce,
+             .job = [&](size_t i) { restore((*jobs)[i]); }});
+  }
 }
 
 absl::Status Restorer::RestoreReaders() {
@@ -178,6 +187,20 @@ absl::Status Restorer::CreateQueues(std::vector<cluster_file::Step>* steps) cons
   });
 }
 
+// K6. Compaction can have been turned on by mistake, just before the point.
+void Restorer::HoldCompactionBack(RestoredTopic* topic, cluster_file::Settings* settings) const {
+  constexpr char kPolicy[] = "cleanup.policy";
+  const Copy& copy = *topic->copy;
+  if (!copy.predates_compaction || !copy.keeping.compacts() || options_.deletes_records ||
+      options_.settings.contains(kPolicy) || TableSettingOf(topic->source) != "off")
+    return;
+  const std::string& policy = copy.keeping.values.at(kPolicy);
+  topic->held.push_back(Cat(kPolicy, "=", policy));
+  (*settings)[kPolicy] = "delete";
+  if (policy.find("delete") != policy.npos) return;
+  for (const char* setting : kRetentionSettings) (*settings)[setting] = "-1";
+}
+
 // K6. The broker applies no retention yet, and an earlier attempt can have changed the settings.
 absl::Status Restorer::RestoreSettings(RestoredTopic* topic,
                                        const cluster_file::Settings& cluster) const {
@@ -185,6 +208,7 @@ absl::Status Restorer::RestoreSettings(RestoredTopic* topic,
   const std::string& name = topic->source.name;
   cluster_file::Settings saved = topic->source.saved().settings;
   saved.insert(topic->former_defaults.begin(), topic->former_defaults.end());
+  HoldCompactionBack(topic, &saved);
   const auto effective = [&](const char* setting) {
     const std::string* value = Lookup(saved, setting);
     if (value == nullptr) value = Lookup(cluster, Cat("topic.", setting));

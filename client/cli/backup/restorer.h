@@ -13,6 +13,8 @@ struct RestoreOptions {
   std::vector<std::string> topics;  // empty: the whole cluster
   std::string new_name;
   int64_t copy = 0;
+  cluster_file::Settings settings;  // in place of the saved ones, for each topic
+  bool includes_deleted = false;
   int32_t replication_factor = 0;
   bool sets_hashes = false;
   bool skips_offsets = false;
@@ -26,10 +28,12 @@ struct RestoredTopic {
   enum class State : uint8_t { kNew, kBegun, kFinishing, kFinished };
 
   Source source;
-  State found = State::kNew;  // before this command
+  std::unique_ptr<Copy> copy;  // of `source`, as far as it's restored, and with the new settings
+  State found = State::kNew;   // before this command
   State state = State::kNew;
   Uuid id;
   int64_t records = 0;                     // that were counted, or else those of the copy
+  int64_t saved_records = 0;               // that it should have. An upper bound before Run()
   int64_t log_bytes = 0;                   // of its largest partition
   absl::Status failure;                    // then it stays read-only
   std::vector<std::string> lost;           // sentences
@@ -41,9 +45,10 @@ struct RestoredTopic {
 // outlive it.
 class Restorer {
  public:
+  // `manifest` is the point to restore, and `last` the backup's last one.
   Restorer(const cluster_file::Clients& clients, const Folder& folder, const Manifest& manifest,
-           const RestoreOptions& options)
-      : clients_(clients), folder_(folder), manifest_(manifest), options_(options) {}
+           const Manifest& last, const RestoreOptions& options)
+      : clients_(clients), folder_(folder), manifest_(manifest), last_(last), options_(options) {}
 
   // Changes nothing. Returns all reasons why the restore can't begin.
   std::vector<absl::Status> Prepare();
@@ -62,6 +67,7 @@ class Restorer {
   bool is_whole() const { return options_.topics.empty(); }
   absl::StatusOr<const cluster_file::Model*> ClusterFile(int64_t number);
   absl::Status Choose();
+  std::unique_ptr<Copy> AsRestored(const Copy& saved) const;
   void CheckBackup(Refusals* refusals);
   void CheckTopics(Refusals* refusals);
   absl::StatusOr<cluster_file::Model> Foundation();
@@ -78,6 +84,7 @@ class Restorer {
   void RestoreRecords();
   absl::Status RestoreReaders();
   absl::Status CreateQueues(std::vector<cluster_file::Step>* steps) const;
+  void HoldCompactionBack(RestoredTopic* topic, cluster_file::Settings* settings) const;
   absl::Status RestoreSettings(RestoredTopic* topic, const cluster_file::Settings& cluster) const;
   absl::Status Finish(RestoredTopic* topic) const;
   absl::Status CheckEarlier(RestoredTopic* topic) const;
@@ -85,6 +92,7 @@ class Restorer {
   const cluster_file::Clients& clients_;
   const Folder& folder_;
   const Manifest& manifest_;
+  const Manifest& last_;
   const RestoreOptions& options_;
   std::map<int64_t, cluster_file::Model> files_;
   std::vector<RestoredTopic> topics_;

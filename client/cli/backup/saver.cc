@@ -1,10 +1,13 @@
 #include "client/cli/backup/saver.h"
 
+#include <fnmatch.h>
 #include <unistd.h>
 
 #include "base/random.h"
 #include "client/cli/backup/partition_saver.h"
 #include "client/cli/backup/selection.h"
+#include "client/cli/backup/vanished.h"
+#include "client/cli/cluster_file/parse.h"
 #include "client/cli/cluster_file/snapshot.h"
 #include "client/cli/cluster_file/write.h"
 #include "client/cli/text.h"
@@ -14,6 +17,12 @@ namespace {
 
 constexpr int kCopiesPerRunMax = 3;  // of one topic
 constexpr Duration kProgressInterval = std::chrono::milliseconds(500);
+constexpr size_t kVanishedNamedMax = 20;
+
+// Kafka Streams deletes the records of such a topic as soon as it has read them.
+bool IsRepartitionTopic(const Copy& copy) {
+  return copy.topic.ends_with("-repartition") && copy.keeping.values.at("retention.ms") == "-1";
+}
 
 // Lives for one run, on the command's thread. While jobs run, `mu_` guards the manifest's copies.
 class Saver {
@@ -30,6 +39,7 @@ class Saver {
     CATAMARAN_RETURN_IF_ERROR(Resume());
     CATAMARAN_RETURN_IF_ERROR(Export());
     CheckOldCopies();
+    RenewCompactedCopies();
     CATAMARAN_ASSIGN_OR_RETURN(std::vector<size_t> open, MatchCopies());
     SetInterruptMode(InterruptMode::kFinish);
     for (int pass = 1; !open.empty() && !activity_.stops; ++pass) {
@@ -49,6 +59,7 @@ class Saver {
     saved_.is_interrupted = Interrupted();
     if (saved_.is_interrupted) return std::move(saved_);
     CATAMARAN_RETURN_IF_ERROR(AddLaterSchemas());
+    WarnOfVanished();
     CATAMARAN_RETURN_IF_ERROR(Finish());
     return std::move(saved_);
   }
@@ -57,7 +68,8 @@ class Saver {
   // K2.
   absl::Status Resume() {
     CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_.DescribeCluster());
-    CATAMARAN_ASSIGN_OR_RETURN(const std::optional<Manifest> last, folder_.FindManifest());
+    CATAMARAN_ASSIGN_OR_RETURN(previous_, folder_.FindManifest());
+    const std::optional<Manifest>& last = previous_;
     auto progress = folder_.FindProgress();
     if (!progress.ok() && (!IsDamage(progress.status()) || !last)) return progress.status();
     if (progress.ok() && progress->has_value() &&
@@ -69,6 +81,7 @@ class Saver {
       manifest_ = last.value_or(
           Manifest{Uuid::FromRandom(random.Next(), random.Next()), cluster.cluster_id});
       ++manifest_.run;
+      if (!last) manifest_.first_point = manifest_.run;
       for (Copy& copy : manifest_.copies) {
         for (SavedPartition& each : copy.partitions) each.newly_missed = 0;
       }
@@ -81,6 +94,7 @@ class Saver {
           "Pass a new folder.");
     for (const Copy& copy : manifest_.copies) saved_.added[copy.number] = -copy.Total().records;
     manifest_.saved_at = SystemClock().WallNow();
+    manifest_.feature_level = cluster.feature_level;
     return folder_.StoreProgress(manifest_);
   }
 
@@ -160,9 +174,25 @@ class Saver {
     return absl::OkStatus();
   }
 
+  bool IsExcluded(const std::string& topic) const {
+    return std::any_of(options_.excluded.begin(), options_.excluded.end(), [&](const auto& each) {
+      return fnmatch(each.c_str(), topic.c_str(), 0) == 0;
+    });
+  }
+
+  absl::StatusOr<std::vector<client::TopicDescription>> ListChosenTopics() {
+    CATAMARAN_ASSIGN_OR_RETURN(auto topics, admin_.ListTopics());
+    const size_t count =
+        std::erase_if(topics, [&](const auto& each) { return IsExcluded(each.name); });
+    if (!options_.excluded.empty())
+      console_.Note(
+          Cat("--exclude leaves ", Plural(static_cast<int64_t>(count), "topic"), " out."));
+    return topics;
+  }
+
   // Sets `topics_`. A topic's settings and offsets count only if it had one id all the while.
   absl::Status Export() {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto before, admin_.ListTopics());
+    CATAMARAN_ASSIGN_OR_RETURN(const auto before, ListChosenTopics());
     CATAMARAN_ASSIGN_OR_RETURN(model_, ReadModel());
     CATAMARAN_RETURN_IF_ERROR(ReadKeeping(before));
     CATAMARAN_ASSIGN_OR_RETURN(const auto after, admin_.ListTopics());
@@ -194,10 +224,11 @@ class Saver {
 
   void CheckOldCopies() {
     std::erase_if(manifest_.copies, [this](const Copy& copy) {
-      if (copy.ending == Ending::kNone) return false;
+      if (copy.ending == Ending::kNone) return IsExcluded(copy.topic);  // earlier points keep it
       if (access(folder_.PathOf(copy).c_str(), F_OK) == 0 || errno != ENOENT) return false;
       console_.Warn(Cat("The folder of the old copy ", copy.number, " of topic ", copy.topic,
                         " was removed, so the backup forgets that copy."));
+      manifest_.forgotten.push_back(copy.number);
       return true;
     });
     for (Copy& copy : manifest_.copies) {
@@ -213,6 +244,57 @@ class Saver {
         EndCopy(&copy, id != nullptr ? Ending::kRecreated : Ending::kDeleted);
       }
     }
+  }
+
+  // Compaction's removals can't be repeated in a copy. So once they are over half of it, only the
+  // earlier points keep that copy. Such new copies at most double what the runs read in all.
+  void RenewCompactedCopies() {
+    const auto is_compacted = [this](const Copy& copy) {
+      return copy.ending == Ending::kNone && topics_.contains(copy.topic) &&
+             keeping_.at(copy.topic).compacts() && copy.Total().bytes > 0;
+    };
+    if (std::none_of(manifest_.copies.begin(), manifest_.copies.end(), is_compacted)) return;
+    client::ReplicaSizes largest;
+    for (const auto& [broker, sizes] :
+         admin_.ListReplicaSizes().value_or(std::map<BrokerId, client::ReplicaSizes>())) {
+      for (const auto& [replica, bytes] : sizes)
+        largest[replica] = std::max(largest[replica], bytes);
+    }
+    std::erase_if(manifest_.copies, [&](const Copy& copy) {
+      if (!is_compacted(copy)) return false;
+      int64_t bytes = 0;
+      for (int32_t i = 0; i < std::ssize(copy.partitions); ++i) {
+        const auto found = largest.find({copy.topic, PartitionIndex(i)});
+        if (found == largest.end()) return false;
+        bytes += found->second;
+      }
+      if (2 * bytes >= copy.Total().bytes) return false;
+      console_.Note(Cat("Compaction has removed most of what was saved of topic ", copy.topic,
+                        ". Only earlier points keep those records."));
+      return true;
+    });
+  }
+
+  // A mistake should be noticed while a point from before it exists.
+  void WarnOfVanished() {
+    if (!previous_.has_value() || !model_.incomplete.empty()) return;
+    if (previous_->file_sums[previous_->cluster_file] ==
+        manifest_.file_sums.at(manifest_.cluster_file))
+      return;
+    absl::StatusOr<std::string> text = folder_.LoadClusterFile(*previous_, previous_->cluster_file);
+    const auto before = text.ok() ? cluster_file::ParseFile(*text) : text.status();
+    if (!before.ok())
+      return console_.Warn(
+          Cat("Point ", previous_->run, " is damaged. ", DescribeFailure(before.status()).message));
+    std::vector<std::string> names = Vanished(*before, model_);
+    if (names.empty()) return;
+    saved_.vanished = names;
+    if (names.size() > kVanishedNamedMax) {
+      names[kVanishedNamedMax] = Cat("and ", names.size() - kVanishedNamedMax, " more");
+      names.resize(kVanishedNamedMax + 1);
+    }
+    console_.Warn(Cat("Since point ", previous_->run, ", which keeps them, these have vanished: ",
+                      Printable(Join(names, ", ")), "."));
   }
 
   void CheckFiles(Copy* copy) {
@@ -277,6 +359,7 @@ class Saver {
     size_t copy = 0;
     size_t partition = 0;
     client::OffsetAnswer target;
+    Offset log_start{0};
   };
 
   absl::StatusOr<std::vector<Job>> LookUpTargets(const std::vector<size_t>& open) {
@@ -290,11 +373,22 @@ class Saver {
       for (size_t i = first; i < jobs.size() && i < first + cluster_file::kEntriesPerCallMax; ++i)
         queries.push_back({{manifest_.copies[jobs[i].copy].topic,
                             PartitionIndex(static_cast<int32_t>(jobs[i].partition))},
-                           client::StartPosition::Latest()});
-      CATAMARAN_ASSIGN_OR_RETURN(
-          const auto answers,
-          admin_.ListOffsets(queries, client::IsolationLevel::kReadUncommitted));
-      for (size_t i = 0; i < answers.size(); ++i) jobs[first + i].target = answers[i];
+                           client::StartPosition::Earliest()});
+      constexpr auto kAll = client::IsolationLevel::kReadUncommitted;
+      CATAMARAN_ASSIGN_OR_RETURN(const auto starts, admin_.ListOffsets(queries, kAll));
+      // A partition without a leader is waited for only once.
+      std::vector<size_t> asked;
+      std::vector<client::OffsetQuery> for_ends;
+      for (size_t i = 0; i < starts.size(); ++i) {
+        jobs[first + i].target = starts[i];
+        jobs[first + i].log_start = starts[i].offset;
+        if (!starts[i].status.ok()) continue;
+        asked.push_back(first + i);
+        for_ends.push_back({starts[i].partition, client::StartPosition::Latest()});
+      }
+      if (asked.empty()) continue;
+      CATAMARAN_ASSIGN_OR_RETURN(const auto ends, admin_.ListOffsets(for_ends, kAll));
+      for (size_t i = 0; i < ends.size(); ++i) jobs[asked[i]].target = ends[i];
     }
     return jobs;
   }
@@ -323,6 +417,8 @@ class Saver {
                           FileSet::Of(folder_, manifest_, copy, job.partition),
                           options_.codec,
                           job.target.offset,
+                          job.log_start,
+                          /*minds_deletions=*/!IsRepartitionTopic(copy),
                           waits_until_,
                           options_.client.request_timeout,
                           [&](const SavedPartition& saved) {
@@ -381,16 +477,19 @@ class Saver {
           copy.lacks = "Compaction or truncation has changed the topic while it was saved.";
         if (!model_.offsets.has_value()) continue;
         copy.cluster_file = manifest_.cluster_file;
+        const bool had_compacted = copy.keeping.compacts();
         copy.keeping = keeping_.at(copy.topic);
+        if (had_compacted || !copy.keeping.compacts() || saved_.added[copy.number] == 0) continue;
+        copy.predates_compaction = true;
+        console_.Warn(
+            Cat("Topic ", copy.topic, " is compacted now. Earlier points keep all its records."));
       }
     }
     return again;
   }
 
   absl::Status Finish() {
-    std::set<int64_t> used = {manifest_.cluster_file};
     for (const Copy& copy : manifest_.copies) {
-      used.insert(copy.cluster_file);
       saved_.added[copy.number] += copy.Total().records;
       int64_t missed = 0;
       for (const SavedPartition& each : copy.partitions) missed += each.newly_missed;
@@ -400,9 +499,8 @@ class Saver {
                 " before a run could save them. Unless 'tier repair' has given them up, run the "
                 "backup more often, or raise the topic's retention."));
     }
-    std::erase_if(manifest_.file_sums,
-                  [&](const auto& each) { return !used.contains(each.first); });
-    return folder_.StoreManifest(manifest_);
+    manifest_.DropUnusedFileSums();
+    return folder_.FinishRun(manifest_, std::move(previous_));
   }
 
   struct CopyOutcome {
@@ -421,6 +519,7 @@ class Saver {
   Leaders leaders_;
   Saved saved_;
   Manifest& manifest_ = saved_.manifest;
+  std::optional<Manifest> previous_;  // the last finished run's
   cluster_file::Model model_;
   std::map<std::string, Uuid> topics_;      // Invariant: the same as in `model_`
   std::map<std::string, Keeping> keeping_;  // Invariant: has each of `topics_`

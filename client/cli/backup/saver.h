@@ -11,6 +11,7 @@ struct SaveOptions {
   client::ClientOptions client;
   Codec codec = Codec::kZstd;  // for batches that their producers haven't compressed
   bool saves_hashes = false;
+  std::vector<std::string> excluded;  // names of topics, in which "*" matches any text
 };
 
 struct Saved {
@@ -18,7 +19,8 @@ struct Saved {
   std::map<int64_t, int64_t> added;  // records, by copy
   // What the run couldn't save, besides what the manifest lacks. Sentences.
   std::vector<std::string> lost;
-  bool is_interrupted = false;  // the manifest isn't stored
+  std::vector<std::string> vanished;  // since the previous point: see vanished.h
+  bool is_interrupted = false;        // the manifest isn't stored
 };
 
 // Blocks, and prints warnings and progress. After an error, the last finished run is unchanged.

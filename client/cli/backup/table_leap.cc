@@ -20,13 +20,16 @@ TableLeap PlanTableLeap(const Manifest& manifest, const Copy& copy, TimestampMs 
   TableLeap leap;
   // The partitions of another copy can have other keys, so all get the highest offset.
   Offset reached(0);
-  for (const Copy& other : manifest.copies) {
-    if (other.topic != copy.topic) continue;
+  const auto pass = [&](const Copy& other) {
     if (other.saved_at > now + kClockMarginMs) leap.doubt = TableLeap::Doubt::kClockIsBehind;
     const int64_t age_ms = now - std::clamp(other.saved_at, now - kAgeMsMax, now);
     for (const SavedPartition& each : other.partitions)
       reached =
           std::max(reached, std::min(each.end, kTableLeapEndMax) + age_ms * kTableOffsetsPerMs);
+  };
+  pass(copy);
+  for (const Copy& other : manifest.copies) {
+    if (other.topic == copy.topic) pass(other);
   }
   if (reached >= kTableLeapEndMax) leap.doubt = TableLeap::Doubt::kTooOld;
   for (const SavedPartition& each : copy.partitions)

@@ -11,7 +11,7 @@ void RunWork(Console* console, Activity* activity, const Work& work) {
   std::atomic<int64_t> done = 0;
   Mutex mutex;
   CondVar ended;
-  size_t working = std::min(work.partitions, kPartitionsAtOnce);  // guarded by `mutex`
+  size_t working = std::min(work.partitions, work.at_once);  // guarded by `mutex`
   std::vector<std::unique_ptr<Executor>> threads(working);
   for (std::unique_ptr<Executor>& thread : threads) {
     thread = MakeThreadExecutor("backup", SystemClock());

@@ -20,6 +20,7 @@ struct Work {
   std::string doing;  // "Saving"
   size_t partitions = 0;
   int64_t bytes = 0;  // of all batches; 0: not known
+  size_t at_once = kPartitionsAtOnce;
   std::function<void(size_t)> job;
   std::function<void()> tick = [] {};  // on the caller's thread
 };

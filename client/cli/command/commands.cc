@@ -170,6 +170,7 @@ const std::vector<CommandEntry> kCommands = {
     {"backup create", New<class BackupCreate>},
     {"backup verify", New<class BackupVerify>},
     {"backup restore", New<class BackupRestore>},
+    {"backup prune", New<class BackupPrune>},
     {"whoami", New<class Whoami>},
     {"token", New<class Token>},
     {"context", nullptr, "Store the brokers, TLS files and login of each cluster under a name",

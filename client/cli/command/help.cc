@@ -325,7 +325,7 @@ A deletion that is found in this way, by retention or by `table get` has no vers
 
 `table lock` waits until the key doesn't exist, stores it as a lease, and runs the command of
 `--exec` without a shell. It renews the lease after a third of `--ttl`. The command inherits the
-standard streams and the environment, and gets these variables:
+terminal, the process group, all descriptors and the environment, and gets these variables:
 
 | variable | value |
 | --- | --- |
@@ -335,18 +335,20 @@ standard streams and the environment, and gets these variables:
 
 | event | effect |
 | --- | --- |
-| the command ends | the processes that it has left are killed, and the key is deleted |
+| the command ends | the key is deleted when the processes that it has left have ended, too |
+| those outlast `--grace` | SIGTERM, after the same time SIGKILL, and a warning |
 | no renewal is confirmed | SIGTERM after 80% of `--ttl`, SIGKILL after 90%, and exit code 11 |
 | the key is deleted or replaced | SIGTERM at the next renewal, then SIGKILL, and exit code 11 |
 | SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGWINCH | it's passed on; the lock stays |
 | `catamaran` is killed | SIGKILL at once. The key stays until its lease ends |
-| `catamaran` is stopped, such as by Ctrl-Z | SIGKILL after 90% of `--ttl` |
+| Ctrl-Z | the command stops with `catamaran` |
+| `catamaran` stays stopped | SIGKILL after 90% of `--ttl` |
 
-These times count from when the last confirmed put was first sent. Signals go to the command's
-process group, and SIGKILL to its whole session. So only a daemon, which calls `setsid`, isn't
-stopped. The exit code is the command's, or 128 + N if the signal N has ended it. After a pause of
-the whole machine, the command can run for a moment without the lock, so whatever it writes to must
-compare the token.
+The times of `--ttl` count from when the last confirmed put was first sent. All processes that the
+command has started are stopped, except a daemon, which calls `setsid`. A signal that a program
+sends to the whole process group reaches the command twice. The exit code is the command's, or
+128 + N if the signal N has ended it. After a pause of the whole machine, the command can run for a
+moment without the lock, so whatever it writes to must compare the token.
 
 ## A cluster on this machine
 

@@ -73,7 +73,6 @@ struct ChildPlan {
   int report;  // gets the errno if the program can't be run
   pid_t parent;
   bool end_with_parent;
-  const std::function<void()>& before_exec;
 };
 
 [[noreturn]] void RunChild(const ChildPlan& plan) {
@@ -82,7 +81,6 @@ struct ChildPlan {
     if (getppid() != plan.parent) _exit(kExecFailed);  // the parent ended before prctl
   }
   setsid();
-  if (plan.before_exec != nullptr) plan.before_exec();
   signal(SIGPIPE, SIG_DFL);
   sigset_t none;
   sigemptyset(&none);
@@ -110,16 +108,16 @@ absl::Status SpawnFailed(const std::string& what, int error) {
                      Cat("\"", Printable(what), "\": ", std::strerror(error), "."));
 }
 
+Descriptor OpenPidfd(int pid) { return Descriptor(static_cast<int>(syscall(kPidfdOpen, pid, 0))); }
+
+}  // namespace
+
 std::vector<char*> PointersTo(std::vector<std::string>& words) {
   std::vector<char*> pointers;
   for (std::string& word : words) pointers.push_back(word.data());
   pointers.push_back(nullptr);
   return pointers;
 }
-
-Descriptor OpenPidfd(int pid) { return Descriptor(static_cast<int>(syscall(kPidfdOpen, pid, 0))); }
-
-}  // namespace
 
 ProcessId OwnProcess() {
   const int pid = getpid();
@@ -149,8 +147,7 @@ absl::StatusOr<ProcessId> Spawn(const SpawnRequest& request) {
                        request.keep_fd,
                        report_out.get(),
                        getpid(),
-                       request.end_with_us,
-                       request.before_exec};
+                       request.end_with_us};
   const pid_t pid = fork();
   if (pid < 0) return SpawnFailed("fork", errno);
   if (pid == 0) RunChild(plan);

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,12 +35,13 @@ struct SpawnRequest {
   bool end_with_us = true;             // it is killed when this process ends for any reason
   int input_fd = -1;                   // its standard input; -1: an empty one
   std::optional<std::vector<std::string>> environment;  // "NAME=VALUE"; absent: ours
-  // Runs in the new process, which has its own group by then. It must neither allocate nor lock.
-  std::function<void()> before_exec = nullptr;
 };
 // Starts a process in its own session, so that Ctrl-C in a terminal doesn't reach it. Call it only
 // from a thread that lives as long as the child should, because end_with_us depends on that thread.
 absl::StatusOr<ProcessId> Spawn(const SpawnRequest& request);
+
+// As execve() takes its arguments. They point into `words`.
+std::vector<char*> PointersTo(std::vector<std::string>& words);
 
 // A process that is running, or has ended since Open. Never refers to another process. Before
 // Linux 5.3 there is a race: a pid could be reused between a look at its start time and a signal.

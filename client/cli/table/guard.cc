@@ -1,17 +1,16 @@
 #include "client/cli/table/guard.h"
 
-#include <dirent.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
+#include <cstdlib>
 #include <cstring>
 #include <utility>
 
@@ -21,50 +20,70 @@
 namespace catamaran::cli {
 namespace {
 
-constexpr int kGuardHasKilled = 1;  // its exit code
+constexpr int kDeadlineHadPassed = 1;  // the guard's exit code
+constexpr int kAfterSignal = 128;
 
-// So small that a pipe never splits it.
-struct GuardOrder {
-  int64_t session = 0;  // 0: none
-  int64_t deadline_ns = 0;
+// The descriptors that the guard waits for.
+struct GuardEvents {
+  int link;
+  int timer;
+  int children;  // SIGCHLD
 };
 
-// No call signals a session, so this looks at every process. opendir() would allocate, and glibc
-// has getdents64() only from 2.30 on.
-void KillGroupsOf(pid_t session) {
-  const Descriptor all(open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  alignas(dirent64) char entries[8192];
-  for (ssize_t size = 0;
-       (size = syscall(SYS_getdents64, all.get(), entries, sizeof(entries))) > 0;) {
-    for (ssize_t at = 0; at < size;) {
-      const auto* const entry = reinterpret_cast<const dirent64*>(entries + at);
-      at += entry->d_reclen;
-      pid_t pid = 0;
-      std::from_chars(entry->d_name, entries + at, pid);
-      const pid_t group = pid > 0 && getsid(pid) == session ? getpgid(pid) : -1;
-      if (group > 1) kill(-group, SIGKILL);
+// Also reaps the orphans that the guard has adopted.
+void ReapAndReport(const GuardEvents& events, pid_t first) {
+  signalfd_siginfo signal_info;
+  [[maybe_unused]] const ssize_t got = read(events.children, &signal_info, sizeof(signal_info));
+  int status = 0;
+  for (pid_t pid = 0; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
+    const int code = WIFEXITED(status) ? WEXITSTATUS(status) : kAfterSignal + WTERMSIG(status);
+    if (pid == first) send(events.link, &code, sizeof(code), MSG_NOSIGNAL);
+  }
+}
+
+// Returns when the link is closed. True: a deadline has passed.
+bool WatchOver(const Descendants& processes, const GuardEvents& events) {
+  for (bool has_passed = false;;) {
+    pollfd waits[3] = {{events.link, POLLIN, 0},
+                       {has_passed ? -1 : events.timer, POLLIN, 0},
+                       {events.children, POLLIN, 0}};
+    if (poll(waits, 3, -1) < 0 && errno != EINTR) return has_passed;
+    if (waits[2].revents != 0) ReapAndReport(events, processes.first);
+    if (waits[0].revents != 0) {
+      int64_t ns = 0;
+      if (read(events.link, &ns, sizeof(ns)) != sizeof(ns)) return has_passed;
+      constexpr int64_t kSecondNs = 1'000'000'000;
+      const itimerspec when{{0, 0}, {ns / kSecondNs, ns % kSecondNs}};
+      if (timerfd_settime(events.timer, TFD_TIMER_ABSTIME, &when, nullptr) != 0) return true;
+    } else if (waits[1].revents != 0) {
+      has_passed = true;
+      processes.Kill();
     }
   }
 }
 
 // Runs after fork(), so it neither allocates nor locks.
-[[noreturn]] void RunGuard(int orders, int timer) {
+[[noreturn]] void RunGuard(const GuardEvents& events, absl::FunctionRef<void()> command,
+                           int of_command) {
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
+  const Descendants processes{.ancestor = getpid(), .session = getsid(0), .first = fork()};
+  if (processes.first == 0) {
+    close(events.link);
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() == processes.ancestor) command();
+    _exit(EXIT_FAILURE);
+  }
+  const int report = processes.first > 0 ? processes.first : -errno;
   // What is meant for `catamaran`, by its terminal, its group or its name, must not end the guard.
   setsid();
   prctl(PR_SET_NAME, "lock-guard");
-  for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) close(fd);
-  GuardOrder order;
-  while (true) {
-    pollfd waits[2] = {{orders, POLLIN, 0}, {timer, POLLIN, 0}};
-    if (poll(waits, 2, -1) < 0 && errno == EINTR) continue;
-    if (waits[0].revents == 0 || read(orders, &order, sizeof(order)) != sizeof(order)) break;
-    constexpr int64_t kSecondNs = 1'000'000'000;
-    const itimerspec when{{0, 0}, {order.deadline_ns / kSecondNs, order.deadline_ns % kSecondNs}};
-    if (timerfd_settime(timer, TFD_TIMER_ABSTIME, &when, nullptr) != 0) break;
-  }
-  if (order.session == 0) _exit(0);
-  KillSession(static_cast<pid_t>(order.session));
-  _exit(kGuardHasKilled);
+  signal(SIGCHLD, SIG_DFL);  // if it's ignored, no exit code is kept
+  for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO, of_command}) close(fd);
+  send(events.link, &report, sizeof(report), MSG_NOSIGNAL);
+  if (report < 0) _exit(0);
+  const bool has_passed = WatchOver(processes, events);
+  processes.Kill();
+  _exit(has_passed ? kDeadlineHadPassed : 0);
 }
 
 absl::Status GuardFailed(int error) {
@@ -75,49 +94,66 @@ absl::Status GuardFailed(int error) {
 
 }  // namespace
 
-void KillSession(int session) {
-  kill(-session, SIGKILL);
-  KillGroupsOf(session);
-  KillGroupsOf(session);  // a group that was made during the first search
-}
-
-absl::StatusOr<std::unique_ptr<Guard>> Guard::Start() {
+absl::StatusOr<std::unique_ptr<Guard>> Guard::Start(absl::FunctionRef<void()> command,
+                                                    int of_command) {
+  sigset_t signals, before;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGCHLD);
+  const Descriptor children(signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
   // The clock of SystemClock(), which also counts while the machine is suspended.
   const Descriptor timer(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC));
   int ends[2];
-  if (!timer.is_open() || pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) return GuardFailed(errno);
-  const Descriptor in(ends[0]);
-  Descriptor out(ends[1]);
-  sigset_t all, before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);  // they stay blocked in the guard
+  if (!children.is_open() || !timer.is_open() ||
+      socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
+    return GuardFailed(errno);
+  }
+  Descriptor ours(ends[0]), theirs(ends[1]);
+  prctl(PR_SET_CHILD_SUBREAPER, 1);  // in case the guard is killed
+  sigfillset(&signals);
+  pthread_sigmask(SIG_SETMASK, &signals, &before);  // they stay blocked in the guard
   const pid_t pid = fork();
   if (pid == 0) {
-    close(out.get());
-    RunGuard(in.get(), timer.get());
+    close(ours.get());
+    RunGuard({theirs.get(), timer.get(), children.get()}, command, of_command);
   }
   const int error = errno;
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (pid < 0) return GuardFailed(error);
-  return std::unique_ptr<Guard>(new Guard(pid, std::move(out)));
+  signal(SIGCHLD, SIG_DFL);
+  theirs = Descriptor();
+  std::unique_ptr<Guard> guard(new Guard(pid, std::move(ours)));
+  int first = -ESRCH;
+  TEMP_FAILURE_RETRY(read(guard->link_.get(), &first, sizeof(first)));
+  if (first < 0) return GuardFailed(-first);
+  guard->processes_ = {.ancestor = pid, .session = getsid(0), .first = first};
+  return guard;
 }
 
-void Guard::KillAt(int session, MonotonicTime deadline) {
-  const GuardOrder order{session, deadline.since_start.count()};
+void Guard::KillAt(MonotonicTime deadline) {
+  const int64_t ns = deadline.since_start.count();
   // If that fails, the guard has ended, or keeps an earlier deadline.
-  [[maybe_unused]] const ssize_t written = write(orders_.get(), &order, sizeof(order));
+  send(link_.get(), &ns, sizeof(ns), MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+std::optional<int> Guard::TakeExitCode() {
+  int code = 0;
+  const ssize_t size = recv(link_.get(), &code, sizeof(code), MSG_DONTWAIT);
+  if (size > 0) return code;
+  if (size < 0 && errno == EAGAIN) return std::nullopt;
+  // The guard was killed, and the first process with it. This process has adopted the others.
+  processes_.ancestor = getpid();
+  processes_.Kill();
+  return kAfterSignal + SIGKILL;
 }
 
 bool Guard::Dismiss() {
   if (pid_ == 0) return false;
-  KillAt(0, MonotonicTime());
-  orders_ = Descriptor();
+  link_ = Descriptor();
   kill(pid_, SIGCONT);
   int status = 0;
-  while (waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
-  }
+  TEMP_FAILURE_RETRY(waitpid(pid_, &status, 0));
   pid_ = 0;
-  return WIFEXITED(status) && WEXITSTATUS(status) == kGuardHasKilled;
+  return WIFEXITED(status) && WEXITSTATUS(status) == kDeadlineHadPassed;
 }
 
 }  // namespace catamaran::cli

@@ -1,6 +1,6 @@
 set(programs --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand>)
 foreach(name end_to_end brokers groups everyday isolation queues schema_import schemas secure
-        cluster_file strict_topic tier transactions undo reset_undo bundle backup open_names jobs)
+        cluster_file strict_topic tier transactions undo reset_undo bundle backup backup_points open_names jobs)
   catamaran_check(NAME cli_${name}_test COMMAND python3 tests/client/cli/${name}_test.py ${programs} TIMEOUT 300)
 endforeach()
 # Debian's Python has gRPC.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`catamaran backup create`, `verify` and `restore`, against real brokers. K1 to K9 are in client/cli/backup/README.md.
+"""`catamaran backup create`, `verify` and `restore`, against real brokers. K1 to K10 are in client/cli/backup/README.md.
 
   backup_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 """
@@ -308,7 +308,9 @@ class RunsTest(Case):
         side.cli("topic undelete cars --swap --yes")
         self.assertEqual(side.copies(), [("cars", "current", 5, 0), ("cars", "recreated", 1, 0)])
         self.assertIn("had deleted 2 offsets",
-                      side.cli("backup restore FOLDER --topic cars --as first --yes", code=PARTIAL))
+                      side.cli("backup restore FOLDER --topic cars --as first --include-deleted --yes", code=PARTIAL))
+        side.cli("backup restore FOLDER --topic cars --as last --yes")
+        self.assertEqual(side.values("last"), "gd")
         side.cli("backup restore FOLDER --topic cars --copy 2 --as second --yes")
         self.assertEqual([side.values("first"), side.values("second")], ["abcgd", "x"])
         self.assertIn("has a backup of cluster", Side(self).cli("backup create FOLDER", code=4))
@@ -397,7 +399,7 @@ class FilesTest(Case):
         self.middle = self.folder / "records/1-cars/0-1.records"
 
     def test_each_changed_or_missing_file_is_named(self):  # K4
-        self.assertEqual(len(self.files()), 5)
+        self.assertEqual(len(self.files()), 9)
         for path in self.files():
             content = path.read_bytes()
             spots = {0, len(content) - 1, *random.Random(0).sample(range(len(content)), 4)}
@@ -405,8 +407,9 @@ class FilesTest(Case):
             for changed in (*changes, content[:-1], content + b"\n", b"", None):
                 path.unlink() if changed is None else path.write_bytes(changed)
                 self.assertIn(f'"{path}"', self.side.cli("backup verify FOLDER", code=DAMAGED))
+            point = f"--point {path.stem[-1]}" if path.parent.name == "points" else ""
             self.assertIn(f'"{path}" is missing',
-                          self.side.cli("backup restore FOLDER --topic cars --as b --yes", code=1))
+                          self.side.cli(f"backup restore FOLDER {point} --topic cars --as b --yes", code=1))
             path.write_bytes(content)
         self.side.cli("backup verify FOLDER")
         self.middle.write_bytes(self.middle.with_name("0-2.records").read_bytes())
@@ -450,7 +453,7 @@ class FilesTest(Case):
                 at += 21 + stored
             self.assertEqual(kind, 255)
         self.assertEqual(manifest["copies"][0]["partitions"][0]["checksum"], previous)
-        rest = rest.replace(b'"format": 1', b'"format": 2')
+        rest = rest.replace(b'"format": 1', b'"format": 3')
         (self.folder / "manifest.json").write_bytes(b'{\n  "checksum": "%08x",\n' % crc32c(rest) + rest)
         self.assertIn("Use a later version", self.side.cli("backup create FOLDER", code=4))
 

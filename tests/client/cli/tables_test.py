@@ -9,6 +9,8 @@ import contextlib
 import json
 import os
 import pathlib
+import pty
+import re
 import select
 import signal
 import socket
@@ -28,16 +30,20 @@ from open_transaction import open_transaction
 USAGE, NOT_FOUND, CONFLICT, UNKNOWN, NO_KEY, LOST = 2, 3, 4, 7, 9, 11  # exit codes
 # Prints the token, its pid and that of a grandchild, which `timeout` puts into a process group of its own. Both survive
 # SIGTERM, and don't end by themselves.
-STUBBORN = ("sh", "-c", 'trap "" TERM; timeout 1h tail -f /dev/null & trap "echo TERM" TERM; '
+STUBBORN = ("sh", "-c", 'trap "" TERM; timeout 1h env --ignore-signal=TERM tail -f /dev/null & trap "echo TERM" TERM; '
             "echo $CATAMARAN_TOKEN $$ $!; until wait; do :; done")
 PATIENT = ("sh", "-c", "echo $CATAMARAN_TOKEN; cat")  # ends with its input
 
 
-def is_running(pid: int) -> bool:
+def state_of(pid: int) -> str:
     try:
-        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(") ", 1)[1][0] not in "ZX"
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(") ", 1)[1][0]
     except OSError:
-        return False
+        return "X"
+
+
+def is_running(pid: int) -> bool:
+    return state_of(pid) not in "ZX"
 
 
 class Background(contextlib.ExitStack):
@@ -347,15 +353,68 @@ class Locks(TableCase):
 
     def test_signals_are_passed_on_and_nothing_outlives_the_lock(self) -> None:
         self.create()
-        lock = self.start("lock", "k", "--ttl", "10m", "--exec", *STUBBORN)
+        lock = self.start("lock", "k", "--ttl", "10m", "--grace", "100ms", "--exec", *STUBBORN)
         _, shell, grandchild = lock.numbers()
         lock.process.terminate()
         lock.wait_for(lambda: "TERM" in lock.lines())
         self.assertIsNotNone(self.entry("k"))
         os.kill(shell, signal.SIGKILL)
         self.assertEqual(lock.end(), 128 + signal.SIGKILL)
+        self.assertRegex(lock.said(), "got SIG(TERM|KILL): .*timeout")
         self.assert_ends([grandchild])
         self.assertIsNone(self.entry("k"))
+
+    def test_the_lock_waits_for_what_the_command_leaves_but_not_for_a_daemon(self) -> None:
+        self.create()
+        script = "exec 3<&0; (cat <&3; echo rest) & setsid tail -f /dev/null & echo $$ $!; exit 42"
+        lock = self.start("lock", "k", "--ttl", "10m", "--grace", "10m", "--exec", "sh", "-c", script)
+        shell, daemon = lock.numbers()
+        self.addCleanup(os.kill, daemon, signal.SIGKILL)
+        self.assert_ends([shell])
+        self.assertIsNotNone(self.entry("k"))
+        self.assertEqual((lock.end(), lock.lines()[1:], lock.said()), (42, ["rest"], ""))
+        self.assertEqual((is_running(daemon), self.entry("k")), (True, None))
+
+    def test_the_command_has_the_terminal_and_the_descriptors_of_its_caller(self) -> None:
+        self.create()
+        terminal, its_end = pty.openpty()
+        for descriptor in (terminal, its_end):
+            self.addCleanup(os.close, descriptor)
+        shell = self.enterContext(subprocess.Popen(
+            brokers.tied(["setsid", "--ctty", "bash", "--norc", "+o", "history", "-i"]), stdin=its_end, stdout=its_end,
+            stderr=its_end, env=brokers.environment(self.broker.client)))
+        self.addCleanup(shell.kill)
+        shown = bytearray()
+
+        def answer(typed: str, expected: str) -> re.Match[str]:
+            def find() -> re.Match[str] | None:
+                while select.select([terminal], [], [], 0)[0]:
+                    shown.extend(os.read(terminal, 4096))
+                return re.search(expected, shown.decode())
+
+            shown.clear()
+            os.write(terminal, typed.encode())
+            return brokers.wait_for(lambda: f"{expected} in {shown.decode()}", find)
+
+        script = 'read word </dev/tty; echo "$word" "$(cat "$0")" $$; exec cat'
+        command = f"{brokers.CATAMARAN} table lock {self.name} k --ttl 10m --exec sh -c '{script}' <(echo piped)"
+        pid = int(answer(f"{command}\ntyped\n", r"typed piped (\d+)\s")[1])
+        answer("\x1a", "Stopped")
+        brokers.wait_for("its stop", lambda: state_of(pid) == "T")
+        os.write(terminal, b"fg\n")
+        brokers.wait_for("its continuation", lambda: state_of(pid) != "T")
+        os.write(terminal, b"\x03")
+        self.assert_ends([pid])
+        answer("echo code $?\n", "code 130")
+        self.assertIsNone(self.entry("k"))
+
+    def test_the_command_dies_with_its_guard(self) -> None:
+        self.create()
+        lock = self.start("lock", "k", "--ttl", "10m", "--exec", "sh", "-c", "tail -f /dev/null & echo $PPID $!; wait")
+        guard, child = lock.numbers()
+        os.kill(guard, signal.SIGKILL)
+        self.assertEqual(lock.end(), 128 + signal.SIGKILL)
+        self.assert_ends([child])
 
     def test_the_command_dies_with_its_holder(self) -> None:
         self.create()

@@ -7,9 +7,10 @@
 namespace catamaran::cli {
 
 // A row for each copy, and `sentence`. `added` has the new records by copy, or is null. The backup
-// is complete if there are no `problems`.
+// is complete if there are no `problems`. `more` is the last member of its document.
 Report BackupReport(const backup::Manifest& manifest, const std::map<int64_t, int64_t>* added,
-                    const std::vector<std::string>& problems, const std::string& sentence);
+                    const std::vector<std::string>& problems, const std::string& sentence,
+                    std::pair<std::string, Value> more);
 
 // What the last run couldn't save, as sentences.
 std::vector<std::string> LacksOf(const backup::Manifest& manifest);

@@ -8,11 +8,15 @@ class BackupCreate : public AdminCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Save the cluster's file and the committed records of all topics in a folder that only you "
-        "can read. A later run adds what is new, and continues an interrupted one. Exit code 8 if "
+        "can read. Each run adds a point in time with what is new, and continues an interrupted "
+        "one. Exit code 8 if "
         "something couldn't be saved",
         "  catamaran backup create /backups/log\n"
-        "  catamaran backup create /backups/log --password-hashes");
+        "  catamaran backup create /backups/log --password-hashes --exclude 'scratch-*'");
     flags.Argument("FOLDER", &path_).Path();
+    flags.Plain(
+        "--exclude", "PATTERN", &options_.excluded,
+        "Leave out the topics with such a name, in which * matches any text. Repeat it for more");
     flags.Switch("--password-hashes", &options_.saves_hashes,
                  "Also save the hashes of the users' passwords. Needs an administrator, and is "
                  "audited");
@@ -20,6 +24,18 @@ class BackupCreate : public AdminCommand {
                         {{"zstd", Codec::kZstd}, {"lz4", Codec::kLz4}, {"none", Codec::kNone}},
                         "In the folder, for records that their producers haven't compressed. "
                         "Default: zstd");
+  }
+
+  absl::Status Validate() override {
+    for (const std::string& pattern : options_.excluded) {
+      if (!pattern.empty() &&
+          pattern.find_first_not_of(Cat(backup::kTopicLetters, "*")) == pattern.npos)
+        continue;
+      return WrongUsage(Cat("No topic can match \"", PrintableCut(pattern, 200),
+                            "\". Use letters, digits, \".\", \"_\", \"-\" and \"*\", and repeat "
+                            "--exclude for each pattern."));
+    }
+    return absl::OkStatus();
   }
 
   Outcome Run() override {
@@ -37,7 +53,8 @@ class BackupCreate : public AdminCommand {
     for (const std::string& problem : problems) console_->Warn(Printable(problem));
     return Show(BackupReport(saved.manifest, &saved.added, problems,
                              Cat("The backup has ", ContentOf(saved.manifest),
-                                 problems.empty() ? "." : ", but something is missing.")),
+                                 problems.empty() ? "." : ", but something is missing."),
+                             {"vanished", saved.vanished}),
                 problems.empty() ? ExitCode::kOk : ExitCode::kPartial);
   }
 

@@ -1,10 +1,13 @@
 #include <set>
 
+#include "client/cli/backup/points.h"
 #include "client/cli/backup/restorer.h"
 #include "client/cli/backup/table_leap.h"
 #include "client/cli/command/command.h"
+#include "client/cli/command/settings.h"
 #include "client/cli/command/table_warnings.h"
 #include "client/cli/command/topic/trash.h"
+#include "client/cli/record/offset_expression.h"
 
 namespace catamaran::cli {
 
@@ -13,18 +16,34 @@ class BackupRestore : public Command {
 
   void Define(Flags& flags) override {
     flags.Help(
-        "Bring back a cluster, or some topics into a running one, with the same offsets and "
+        "Bring back a cluster, or some topics into a running one, as of one point in time, with "
+        "the same offsets and "
         "compression, and with their groups and queues. Needs an administrator. Shows the topics "
         "and asks for confirmation. Repeat the command to resume it. Exit code 8 if something is "
         "missing",
         "  catamaran backup restore /backups/log --password-hashes\n"
         "  catamaran backup restore /backups/log --topic orders\n"
+        "  catamaran backup restore /backups/log --topic orders --at -2h --as earlier-orders\n"
         "  catamaran backup restore /backups/log --topic orders --copy 3 --as old-orders");
     flags.Argument("FOLDER", &path_).Path();
     flags.Plain("--topic", "TOPIC", &options_.topics,
                 "Only this topic, with its schemas, queues and offsets. Repeat it for more");
     flags.Plain("--as", "NAME", &options_.new_name,
                 "The name of the new topic, which then gets no queues. Default: TOPIC");
+    Flag point =
+        flags.Number("--point", &point_, 1, INT32_MAX,
+                     "This point in time, as 'backup verify' lists them. Default: the last");
+    const auto parse = [now = flags.now()](std::string_view word) {
+      return ParseTimeOrAgo(word, now, TimeRule::kPlausible);
+    };
+    flags
+        .Parsed("--at", "TIME", &at_, parse,
+                "The last point that began by this time, such as 2026-12-01T09:00Z or -2h")
+        .Excludes({point});
+    flags.Switch("--include-deleted", &options_.includes_deleted,
+                 "Also bring back the saved records that were deleted before the point");
+    flags.Plain("--set", "NAME=VALUE", &settings_,
+                "Give the new topics this setting in place of the saved one. Repeat it for more");
     flags.Number("--copy", &options_.copy, 1, INT32_MAX,
                  "This copy of the topic, as 'backup verify' lists them. Default: the latest");
     flags.Number("--replication-factor", &options_.replication_factor, 1, INT16_MAX,
@@ -37,7 +56,7 @@ class BackupRestore : public Command {
                  "New records get the offsets right after the backup's, instead of 1,000,000,000 "
                  "later. A consumer that remembers a later offset then skips records");
     flags.Switch("--delete-records", &options_.deletes_records,
-                 "Put a retention back even if it deletes records at once");
+                 "Put a retention or compaction back even if it deletes records at once");
     flags.Switch("--accept-loss", &options_.accepts_loss,
                  "Restore what an incomplete or damaged backup has");
     flags.Yes(&yes_);
@@ -49,22 +68,28 @@ class BackupRestore : public Command {
       return WrongUsage("--as and --copy need exactly one --topic.");
     if (!options_.topics.empty() && options_.sets_hashes)
       return WrongUsage("With --topic, no users are restored. Leave --password-hashes out.");
-    return absl::OkStatus();
+    return ParseSettings(settings_, &options_.settings);
   }
 
   Outcome Run() override {
     CATAMARAN_ASSIGN_OR_RETURN(const auto folder, backup::Folder::OpenToRead(path_));
-    CATAMARAN_ASSIGN_OR_RETURN(const backup::Manifest manifest, folder.LoadManifest());
+    CATAMARAN_ASSIGN_OR_RETURN(const auto points, backup::Points::Open(folder));
+    CATAMARAN_ASSIGN_OR_RETURN(const backup::Manifest manifest,
+                               at_.has_value()
+                                   ? points.LoadAt(*at_)
+                                   : points.Load(point_ > 0 ? point_ : points.last().run));
+    point_ = manifest.run;
     CATAMARAN_RETURN_IF_ERROR(Connect());
     options_.client = MakeClientOptions(global_);
     CATAMARAN_ASSIGN_OR_RETURN(
         const auto clients, cluster_file::Clients::Open(options_.client, admin_.get(), console_));
-    backup::Restorer restorer(clients, folder, manifest, options_);
+    backup::Restorer restorer(clients, folder, manifest, points.last(), options_);
     if (const auto refusals = restorer.Prepare(); !refusals.empty()) return Refuse(refusals);
     console_->EndProgress();
     WarnOfTrash(restorer);
-    WarnOfTables(restorer, manifest);
-    const std::string plan = PlanOf(restorer);
+    WarnOfTables(restorer, points.last());
+    const std::string plan =
+        Cat("Point ", point_, ", of ", FormatTimestamp(manifest.saved_at), ":\n", PlanOf(restorer));
     if (dry_run_) {
       Report report = ReportOf(restorer, {}, "");
       report.wide = report.table = plan;
@@ -72,8 +97,7 @@ class BackupRestore : public Command {
       return Show(report);
     }
     if (asks()) console_->WriteError(plan);
-    CATAMARAN_RETURN_IF_ERROR(
-        Confirm(Cat("Restore this from the backup of ", FormatTimestamp(manifest.saved_at), "?")));
+    CATAMARAN_RETURN_IF_ERROR(Confirm("Restore this?"));
     const absl::Status status = restorer.Run();
     console_->EndProgress();
     return Conclude(restorer, manifest, status);
@@ -145,9 +169,13 @@ class BackupRestore : public Command {
     }
     for (const backup::RestoredTopic& topic : restorer.topics()) {
       if (topic.found == State::kFinished) continue;
-      lines += Cat(topic.found == State::kNew ? "+" : "~", " topic ", Printable(topic.source.name),
-                   " (", Plural(topic.records, "record"), " of copy ", topic.source.copy->number,
-                   topic.found == State::kNew ? ")\n" : "; continues)\n");
+      const auto& partitions = topic.copy->partitions;
+      const bool is_trimmed = std::any_of(partitions.begin(), partitions.end(),
+                                          [](const auto& each) { return each.is_trimmed; });
+      lines +=
+          Cat(topic.found == State::kNew ? "+" : "~", " topic ", Printable(topic.source.name),
+              is_trimmed ? " (at most " : " (", Plural(topic.records, "record"), " of copy ",
+              topic.source.copy->number, topic.found == State::kNew ? ")\n" : "; continues)\n");
     }
     for (const auto& [name, queue] : *restorer.readers().queues)
       lines += Cat("~ queue ", Printable(name), "\n");
@@ -206,11 +234,10 @@ class BackupRestore : public Command {
 
   void WarnOfRetention(const backup::RestoredTopic& topic) {
     if (topic.held.empty()) return;
-    console_->Warn(
-        Cat("Topic ", topic.source.name, " has no limit in place of ", Join(topic.held, " and "),
-            ", for which its restored records are too old or too many. When they can go, run "
-            "'catamaran topic alter ",
-            topic.source.name, " --set ", Join(topic.held, " --set "), "'."));
+    console_->Warn(Cat("Topic ", topic.source.name, " lacks its saved ", Join(topic.held, " and "),
+                       ", which would delete restored records at once. When they can go, run "
+                       "'catamaran topic alter ",
+                       topic.source.name, " --set ", Join(topic.held, " --set "), "'."));
   }
 
   Report ReportOf(const backup::Restorer& restorer, const std::vector<std::string>& problems,
@@ -227,11 +254,12 @@ class BackupRestore : public Command {
               Column("STATE", "state", std::string(state)),
               Count("PARTITIONS", "partition_count", copy ? std::ssize(copy->partitions) : 0),
               Count("RECORDS", "record_count", topic.records),
-              Field("saved_record_count", copy ? copy->Total().records : 0),
+              Field("saved_record_count", topic.saved_records),
               Field("held_settings", topic.held)};
     };
     Report report = Tabulate(restorer.topics(), row_of);
     report.document = Members({{"dry_run", dry_run_},
+                               {"point", point_},
                                {"complete", problems.empty()},
                                {"problems", problems},
                                {"topics", report.document}});
@@ -242,6 +270,9 @@ class BackupRestore : public Command {
   static constexpr size_t kShownMax = 20;
 
   std::string path_;
+  int64_t point_ = 0;
+  std::optional<TimestampMs> at_;
+  std::vector<std::string> settings_;
   backup::RestoreOptions options_;
 };
 

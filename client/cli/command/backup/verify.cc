@@ -1,4 +1,5 @@
 #include "base/mutex.h"
+#include "client/cli/backup/points.h"
 #include "client/cli/backup/record_files.h"
 #include "client/cli/backup/workers.h"
 #include "client/cli/command/backup/copies.h"
@@ -10,7 +11,8 @@ class BackupVerify : public Command {
   void Define(Flags& flags) override {
     flags.Help(
         "Read all files of a backup, check their checksums, count their records, and list the "
-        "copies of topics. It needs no cluster. Exit code 10 if a file is changed or missing, or "
+        "points in time and the copies of topics. It needs no cluster. Exit code 10 if a file is "
+        "changed or missing, or "
         "if the backup is incomplete",
         "  catamaran backup verify /backups/log");
     flags.Argument("FOLDER", &path_).Path();
@@ -20,16 +22,14 @@ class BackupVerify : public Command {
 
   Outcome Run() override {
     CATAMARAN_ASSIGN_OR_RETURN(const auto folder, backup::Folder::OpenToRead(path_));
-    const absl::StatusOr<backup::Manifest> manifest = folder.LoadManifest();
-    if (!manifest.ok()) {
-      if (!backup::IsDamage(manifest.status())) return manifest.status();
-      console_->ShowFailure(manifest.status());
+    const absl::StatusOr<backup::Points> points = backup::Points::Open(folder);
+    if (!points.ok()) {
+      if (!backup::IsDamage(points.status())) return points.status();
+      console_->ShowFailure(points.status());
       return ExitCode::kUnhealthy;
     }
-    for (const auto& [number, sum] : manifest->file_sums) {
-      const absl::Status status = folder.LoadClusterFile(*manifest, number).status();
-      if (!status.ok()) Note(status);
-    }
+    const backup::Manifest* const manifest = &points->last();
+    const Report listed = ReadPoints(folder, *points);
     ReadRecords(folder, *manifest);
     std::sort(problems_.begin(), problems_.end());
     const bool is_damaged = !problems_.empty();
@@ -46,18 +46,57 @@ class BackupVerify : public Command {
     if (progress.ok() && progress->has_value() && (*progress)->run > manifest->run)
       console_->Warn(
           "A later run was interrupted. What it has saved isn't part of the backup yet.");
-    return Show(BackupReport(*manifest, nullptr, problems_,
-                             Cat("The backup of ", FormatTimestamp(manifest->saved_at),
-                                 problems_.empty() ? Cat(" is intact, with ", ContentOf(*manifest))
-                                                   : " is damaged or incomplete",
-                                 ".")),
-                problems_.empty() ? ExitCode::kOk : ExitCode::kUnhealthy);
+    Report report =
+        BackupReport(*manifest, nullptr, problems_,
+                     Cat("The backup of ", FormatTimestamp(manifest->saved_at),
+                         problems_.empty() ? Cat(" is intact, with ", ContentOf(*manifest))
+                                           : " is damaged or incomplete",
+                         "."),
+                     {"points", listed.document});
+    report.table = Cat(listed.table, "\n", report.table);
+    if (!report.wide.empty()) report.wide = Cat(listed.table, "\n", report.wide);
+    return Show(report, problems_.empty() ? ExitCode::kOk : ExitCode::kUnhealthy);
+  }
+
+  // Newest first, since a copy has all files that it had at an earlier point. Sets `copies_`.
+  Report ReadPoints(const backup::Folder& folder, const backup::Points& points) {
+    std::vector<Row> rows;
+    std::set<int64_t> cluster_files;
+    for (auto number = points.numbers().rbegin(); number != points.numbers().rend(); ++number) {
+      console_->Progress(Cat("Verifying point ", *number));
+      absl::StatusOr<backup::Manifest> point = points.Load(*number);
+      if (!point.ok()) {
+        Note(point.status());
+        continue;
+      }
+      const auto check = [&](int64_t file) {
+        if (!cluster_files.insert(file).second) return;
+        if (const auto text = folder.LoadClusterFile(*point, file); !text.ok()) Note(text.status());
+      };
+      check(point->cluster_file);
+      int64_t topics = 0;
+      for (const backup::Copy& copy : point->copies) {
+        check(copy.cluster_file);
+        copies_.try_emplace(copy.number, copy);
+        topics += copy.ending == backup::Ending::kNone;
+      }
+      const bool is_complete = LacksOf(*point).empty();
+      rows.push_back(
+          {Column("POINT", "point", *number),
+           Column("SAVED", "saved_at_ms", point->saved_at).As(FormatTimestamp(point->saved_at)),
+           Count("TOPICS", "topic_count", topics),
+           Column("COMPLETE", "complete", is_complete).As(is_complete ? "yes" : "no"),
+           Column("CLUSTER'S FILE", "cluster_file",
+                  folder.PathOfClusterFile(*point, point->cluster_file))});
+    }
+    std::reverse(rows.begin(), rows.end());
+    return TabulateRows(rows.back(), rows);
   }
 
   void ReadRecords(const backup::Folder& folder, const backup::Manifest& manifest) {
     std::vector<std::pair<const backup::Copy*, size_t>> jobs;
     int64_t bytes = 0;
-    for (const backup::Copy& copy : manifest.copies) {
+    for (const auto& [number, copy] : copies_) {
       for (size_t i = 0; i < copy.partitions.size(); ++i) jobs.emplace_back(&copy, i);
       bytes += copy.Total().bytes;
     }
@@ -98,6 +137,7 @@ class BackupVerify : public Command {
   static constexpr size_t kFilesNamedMax = 1'000;
 
   std::string path_;
+  std::map<int64_t, backup::Copy> copies_;  // of all points, by number
   std::vector<std::string> problems_;
   int64_t more_ = 0;
 };

@@ -1,5 +1,6 @@
-#include <signal.h>
 #include <unistd.h>
+
+#include <set>
 
 #include "base/mutex.h"
 #include "base/random.h"
@@ -28,6 +29,10 @@ class TableLock : public TableCommand {
                  "Give up with exit code 4 if the lock is still held after this time. 0s tries "
                  "once. Default: no limit",
                  "duration: use a number with a unit (ms, s, m, h or d), such as 30s");
+    flags.Parsed("--grace", "DURATION", &grace_, ParseDuration,
+                 "The time that processes get which outlive the command, before SIGTERM and again "
+                 "before SIGKILL. The lock is held meanwhile. Default: 10s",
+                 "duration: use a number with a unit (ms, s, m, h or d), such as 30s");
     flags.Exec(&words_, "The command, with all later words as its arguments").Required();
   }
 
@@ -38,7 +43,7 @@ class TableLock : public TableCommand {
   }
 
   absl::Status Prepare() override {
-    CATAMARAN_ASSIGN_OR_RETURN(program_, LockedProgram::Prepare(words_));
+    CATAMARAN_ASSIGN_OR_RETURN(program_, LockedProgram::Prepare({words_, table_, key_, grace_}));
     CATAMARAN_RETURN_IF_ERROR(CheckReachable(global_));
     // A call that hangs must leave time for its repetition at another broker.
     patience_ = std::min(std::clamp(ttl_ / 6, kCallMin, kCallMax), global_.timeout);
@@ -60,7 +65,7 @@ class TableLock : public TableCommand {
 
   Outcome Run() override {
     CATAMARAN_ASSIGN_OR_RETURN(Lease lease, Acquire());
-    const absl::Status started = program_->Start(table_, key_, *token_, lease.kill_at());
+    const absl::Status started = program_->Start(*token_, lease.kill_at());
     if (!started.ok()) {
       Release(lease);
       return started;
@@ -69,6 +74,7 @@ class TableLock : public TableCommand {
     Supervise(&lease, caller.get());
     const bool is_late = Now() >= lease.kill_at();
     const LockedProgram::End end = program_->Finish();
+    if (!end.stopped.empty()) WarnOfStopped(end);
     const bool was_stopped = lease.is_lost() || is_late || end.is_by_guard;
     if (was_stopped) {
       console_->ShowFailure(
@@ -177,10 +183,10 @@ class TableLock : public TableCommand {
 
   // ---- While it runs ----
 
-  // Returns when the command's first process has ended.
+  // Returns when all processes of the command have ended.
   void Supervise(Lease* lease, Executor* caller) {
     v1::WriteKeysRequest renewal;
-    while (!program_->HasEnded()) {
+    while (program_->Advance()) {
       TakeAnswer(lease);
       switch (lease->TakeStep(Now())) {
         case Lease::Step::kWait:
@@ -193,10 +199,10 @@ class TableLock : public TableCommand {
           caller->Post([this, renewal] { Renew(renewal); });
           break;
         case Lease::Step::kTerminate:
-          program_->Signal(SIGTERM);
+          program_->Terminate();
           break;
         case Lease::Step::kKill:
-          program_->Signal(SIGKILL);
+          program_->Kill();
           break;
       }
     }
@@ -229,6 +235,16 @@ class TableLock : public TableCommand {
   }
 
   // ---- After it ----
+
+  void WarnOfStopped(const LockedProgram::End& end) {
+    std::string names;
+    for (const std::string& name : std::set(end.stopped.begin(), end.stopped.end())) {
+      names += Cat(names.empty() ? "" : ", ", name);
+    }
+    console_->Warn(Cat("The command has left processes that didn't end in time, and got ",
+                       end.were_killed ? "SIGKILL: " : "SIGTERM: ", PrintableCut(names, 200),
+                       ". Their work might be incomplete. --grace gives them more time."));
+  }
 
   // If the key was taken away while it should have been ours, renewal_failure_ says so.
   void Release(const Lease& lease) {
@@ -308,6 +324,7 @@ class TableLock : public TableCommand {
 
   Duration ttl_ = std::chrono::seconds(10);
   std::optional<Duration> wait_;
+  Duration grace_ = std::chrono::seconds(10);
   std::vector<std::string> words_;
   std::unique_ptr<LockedProgram> program_;
   Duration patience_{0};  // of one call
