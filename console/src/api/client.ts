@@ -24,12 +24,15 @@ export class ApiError extends Error {
     readonly isTransient = false,
     /** The values in the message. */
     readonly metadata: Record<string, string> = {},
+    /** Whether the topic, group or other subject of the request doesn't exist. */
+    readonly isMissing = false,
   ) {
     super(message);
   }
 
   static from(error: ErrorMessage): ApiError {
-    return new ApiError(error.reason, error.message, TRANSIENT_CODES.includes(error.code), error.metadata);
+    const { reason, message, code, metadata } = error;
+    return new ApiError(reason, message, TRANSIENT_CODES.includes(code), metadata, code === NOT_FOUND_CODE);
   }
 
   /** What isn't an ApiError comes from a connection that failed. */
@@ -42,6 +45,7 @@ export const UNREACHABLE = "UNREACHABLE";
 const NO_ANSWER = "The broker didn't answer. If this was a change, it might have been made.";
 /** gRPC's DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED and UNAVAILABLE. */
 const TRANSIENT_CODES = [4, 8, 14];
+const NOT_FOUND_CODE = 5;
 
 export const isBrokerReachable = new Store(true);
 /** Counts the answers that ask for a login. */

@@ -1,13 +1,15 @@
 import { useEffect, useState } from "preact/hooks";
-import { ApiError, isBrokerReachable, loginDemands } from "../api/client";
+import { ApiError, loginDemands } from "../api/client";
 import { SELDOM, usePoll } from "../api/poll";
 import { getSession, refreshLoginIfDue, SessionContext, userOf } from "../api/session";
 import { useStore } from "../lib/store";
 import { forgetCharts } from "../ui/chart";
+import { useIsBrokerSilent } from "../ui/freshness";
 import { Loaded } from "../ui/states";
 import { Toast } from "../ui/toast";
 import { Frame } from "./frame";
 import { Login } from "./login";
+import { isLoggingOut, Logout } from "./logout";
 
 const EXPIRED = new ApiError("LOGIN_EXPIRED", "Your login has ended. Log in again to continue where you were.");
 
@@ -35,11 +37,13 @@ export function App({ loginError }: { loginError?: ApiError }) {
     return () => clearInterval(timer);
   }, [mayRefresh]);
 
+  const isSilent = useIsBrokerSilent();
+  if (useStore(isLoggingOut)) return <Logout />;
   return (
     <>
-      {!useStore(isBrokerReachable) && (
+      {isSilent && (
         <p class="banner" role="alert">
-          The broker at {location.host} doesn't answer, so this page shows old data. It reconnects automatically.
+          The broker at {location.host} doesn't answer in time, so this page shows old data. It retries automatically.
         </p>
       )}
       <Loaded from={session}>

@@ -1,22 +1,24 @@
 import { useEffect, useRef } from "preact/hooks";
 import { useClusterRights } from "../api/rights";
-import { logOut, userOf, useSession } from "../api/session";
+import { userOf, useSession } from "../api/session";
 import { link, useRoute } from "../lib/route";
 import { useStore } from "../lib/store";
-import { useAttempt } from "../ui/action";
 import { Button } from "../ui/button";
 import { Icon, Logo } from "../ui/icon";
 import { Badge } from "../ui/layout";
-import { Failure } from "../ui/states";
 import { isDark, switchTheme } from "../ui/theme";
+import { isLoggingOut } from "./logout";
 import { PaletteButton } from "./palette";
 import { sectionsFor } from "./sections";
+
+function logOut() {
+  isLoggingOut.value = true;
+}
 
 export function Sidebar({ onLogIn }: { onLogIn: () => void }) {
   const session = useSession();
   const user = userOf(session);
   const [current = "overview"] = useRoute().path;
-  const { error, attempt } = useAttempt();
   const sections = sectionsFor(useClusterRights());
   const nav = useRef<HTMLElement>(null);
   // On a narrow screen, the sections are one row that scrolls.
@@ -39,7 +41,6 @@ export function Sidebar({ onLogIn }: { onLogIn: () => void }) {
           </a>
         ))}
       </nav>
-      {error && <Failure error={error} />}
       <div class="account">
         <div class="identity">
           {user && <strong>{user}</strong>}
@@ -51,7 +52,7 @@ export function Sidebar({ onLogIn }: { onLogIn: () => void }) {
         {!user && (session.password || session.oidc) && session.login !== "off" && (
           <Button onClick={onLogIn}>Log in</Button>
         )}
-        {user && <Button kind="quiet" icon="leave" label="Log out" onClick={() => attempt(logOut)} />}
+        {user && <Button kind="quiet" icon="leave" label="Log out" onClick={logOut} />}
         <Button
           kind="quiet"
           icon="theme"

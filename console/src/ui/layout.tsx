@@ -1,7 +1,9 @@
 // The parts that every page is made of.
+
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { link } from "../lib/route";
+import { useIsOld } from "./freshness";
 
 export type Tone = "good" | "warning" | "bad" | "info" | "neutral";
 
@@ -53,9 +55,9 @@ export const Card = ({ title, note, actions, children }: CardProps) => (
   </section>
 );
 
-export const Badge = ({ tone = "neutral", children }: { tone?: Tone; children: ComponentChildren }) => (
-  <span class={`badge ${tone}`}>{children}</span>
-);
+export function Badge({ tone = "neutral", children }: { tone?: Tone; children: ComponentChildren }) {
+  return <span class={`badge ${useIsOld() && tone === "good" ? "neutral" : tone}`}>{children}</span>;
+}
 
 type Entries = Record<string, ComponentChildren>;
 

@@ -1,22 +1,29 @@
 // What a page shows instead of its data, or beside it.
+
 import type { ComponentChildren } from "preact";
 import { type ApiError, UNREACHABLE } from "../api/client";
 import { type Polled, refreshAll } from "../api/poll";
+import { clockTime } from "../lib/format";
 import { Button } from "./button";
+import { Outdated, useIsOld } from "./freshness";
 import { Icon, type IconName } from "./icon";
 import type { Tone } from "./layout";
 
 const ICONS: Record<Tone, IconName> = { good: "check", warning: "alert", bad: "alert", info: "info", neutral: "info" };
 
-export const Notice = ({ tone, title, children }: { tone: Tone; title?: string; children?: ComponentChildren }) => (
-  <div class={`notice ${tone}`}>
-    <Icon name={ICONS[tone]} />
-    <div>
-      {title && <strong>{title}</strong>}
-      {children}
+export function Notice({ tone, title, children }: { tone: Tone; title?: string; children?: ComponentChildren }) {
+  const isOldNews = useIsOld() && tone === "good";
+  const shown = isOldNews ? "neutral" : tone;
+  return (
+    <div class={`notice ${shown}`}>
+      <Icon name={ICONS[shown]} />
+      <div>
+        {title && <strong>{isOldNews ? `Last known: ${title}` : title}</strong>}
+        {children}
+      </div>
     </div>
-  </div>
-);
+  );
+}
 
 export const Failure = ({ error, children }: { error: ApiError; children?: ComponentChildren }) => (
   <div role="alert" class="failure">
@@ -53,17 +60,18 @@ export const Loading = () => (
 
 /** Shows the data once it is there. Old data stays visible below an error. */
 export function Loaded<T>({ from, children }: { from: Polled<T>; children: (data: T) => ComponentChildren }) {
-  const { data, error } = from;
+  const { data, time, error, isOld } = from;
   // The frame reports a broker that doesn't answer, once for the whole page.
   const failure = error && error.reason !== UNREACHABLE && (
     <Failure error={error}>
+      {data !== undefined && time && <p>The data below is from {clockTime(time)}.</p>}
       {error.isTransient ? <p>This page retries automatically.</p> : <Button onClick={refreshAll}>Retry</Button>}
     </Failure>
   );
   return (
     <>
       {failure}
-      {data === undefined ? !failure && <Loading /> : children(data)}
+      {data === undefined ? !failure && <Loading /> : <Outdated when={isOld}>{children(data)}</Outdated>}
     </>
   );
 }

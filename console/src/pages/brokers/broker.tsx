@@ -4,11 +4,12 @@ import { useClusterRights } from "../../api/rights";
 import { byteRate, bytes, count, plural } from "../../lib/format";
 import { link } from "../../lib/route";
 import { Chart } from "../../ui/chart";
+import { Outdated } from "../../ui/freshness";
 import { Card, Facts, Figures, Page, Views } from "../../ui/layout";
 import { Empty, Loaded, Notice } from "../../ui/states";
 import { BrokerSettings } from "../settings/scopes";
 import { BrokerActions } from "./broker_actions";
-import { BrokerBadges, isFenced, replicasOf } from "./broker_table";
+import { BrokerBadges, isFenced, lacksController, replicasOf } from "./broker_table";
 import { Countdown, Moves } from "./moves";
 import { RestartCheck } from "./restart_check";
 
@@ -39,10 +40,12 @@ function Departure({ description }: { description: BrokerDescription }) {
 function Status({
   id,
   description,
+  brokers,
   activity,
 }: {
   id: number;
   description: BrokerDescription;
+  brokers: BrokerDescription[];
   activity?: GetActivityResponse;
 }) {
   const { broker } = description;
@@ -62,7 +65,7 @@ function Status({
           "Free space": bytes(load?.free_bytes),
         }}
       />
-      <RestartCheck id={id} />
+      <RestartCheck id={id} brokers={brokers} />
       <Moves activity={activity} />
       <div class="columns wide top">
         {activity && (
@@ -92,11 +95,15 @@ export function BrokerPage({ id, view }: { id: number; view?: string }) {
     <Page
       title={`Broker ${id}`}
       parent="Brokers"
-      badges={description && BrokerBadges(description)}
+      badges={
+        description && (
+          <Outdated when={list.isOld || lacksController(list.data?.brokers)}>{BrokerBadges(description)}</Outdated>
+        )
+      }
       actions={description && rights.canChange("ALTER") && <BrokerActions id={id} description={description} />}
     >
       <Loaded from={list}>
-        {() =>
+        {({ brokers }) =>
           description ? (
             <>
               <Departure description={description} />
@@ -104,7 +111,7 @@ export function BrokerPage({ id, view }: { id: number; view?: string }) {
                 path={["brokers", String(id)]}
                 current={view}
                 views={{
-                  Status: <Status id={id} description={description} activity={activity} />,
+                  Status: <Status id={id} description={description} brokers={brokers} activity={activity} />,
                   Settings: rights.canSee("DESCRIBE_CONFIGS") && <BrokerSettings id={id} />,
                 }}
               />

@@ -1,12 +1,21 @@
 import type { BrokerDescription, GetActivityResponse } from "catamaran/v1";
 import { useCall } from "../../api/poll";
 import { byteRate, bytes, count } from "../../lib/format";
+import { Outdated, useIsOld } from "../../ui/freshness";
 import { Badge } from "../../ui/layout";
 import { Loaded } from "../../ui/states";
 import { Table } from "../../ui/table";
 import { BrokerLink } from "../links";
 
 export const isFenced = ({ broker }: BrokerDescription) => broker?.state === "BROKER_STATE_FENCED";
+
+/** Only a controller fences brokers. Without one, a dead broker still counts as running. */
+export const lacksController = (brokers: BrokerDescription[] = []) => !brokers.some((each) => each.is_controller);
+
+function Running({ isDraining }: { isDraining?: boolean }) {
+  if (useIsOld()) return <Badge>not known</Badge>;
+  return <Badge tone={isDraining ? "warning" : "good"}>{isDraining ? "draining" : "running"}</Badge>;
+}
 
 export function BrokerBadges(description: BrokerDescription) {
   const { broker, is_controller } = description;
@@ -17,7 +26,7 @@ export function BrokerBadges(description: BrokerDescription) {
           {broker?.stopped_cleanly ? "stopped" : "fenced"}
         </Badge>
       ) : (
-        <Badge tone={broker?.draining ? "warning" : "good"}>{broker?.draining ? "draining" : "running"}</Badge>
+        <Running isDraining={broker?.draining} />
       )}
       {broker?.decommissioning && <Badge tone="warning">decommissioning</Badge>}
       {is_controller && <Badge tone="info">controller</Badge>}
@@ -37,30 +46,32 @@ export function BrokerTable({ activity, isShort }: { activity?: GetActivityRespo
   return (
     <Loaded from={useCall("BrokerService/ListBrokers", {})}>
       {({ brokers }) => (
-        <Table
-          label="Brokers"
-          rows={brokers}
-          id={idOf}
-          columns={[
-            { title: "Broker", cell: (each) => <BrokerLink id={idOf(each)} /> },
-            { title: "State", cell: BrokerBadges },
-            !isShort && { title: "Address", style: "minor", cell: ({ broker }) => <code>{broker?.address}</code> },
-            { title: "Leaders", style: "number", cell: (each) => count(each.leader_count) },
-            !isShort && { title: "Replicas", style: "number minor", cell: replicasOf },
-            !isShort && {
-              title: "In",
-              style: "number minor",
-              cell: (b) => byteRate(loadOf(b)?.produced_bytes_per_second),
-            },
-            !isShort && {
-              title: "Out",
-              style: "number minor",
-              cell: (b) => byteRate(loadOf(b)?.fetched_bytes_per_second),
-            },
-            { title: "On disk", style: "number minor", cell: (each) => bytes(loadOf(each)?.size_bytes) },
-            !isShort && { title: "Free", style: "number minor", cell: (each) => bytes(loadOf(each)?.free_bytes) },
-          ]}
-        />
+        <Outdated when={lacksController(brokers)}>
+          <Table
+            label="Brokers"
+            rows={brokers}
+            id={idOf}
+            columns={[
+              { title: "Broker", cell: (each) => <BrokerLink id={idOf(each)} /> },
+              { title: "State", cell: BrokerBadges },
+              !isShort && { title: "Address", style: "minor", cell: ({ broker }) => <code>{broker?.address}</code> },
+              { title: "Leaders", style: "number", cell: (each) => count(each.leader_count) },
+              !isShort && { title: "Replicas", style: "number minor", cell: replicasOf },
+              !isShort && {
+                title: "In",
+                style: "number minor",
+                cell: (b) => byteRate(loadOf(b)?.produced_bytes_per_second),
+              },
+              !isShort && {
+                title: "Out",
+                style: "number minor",
+                cell: (b) => byteRate(loadOf(b)?.fetched_bytes_per_second),
+              },
+              { title: "On disk", style: "number minor", cell: (each) => bytes(loadOf(each)?.size_bytes) },
+              !isShort && { title: "Free", style: "number minor", cell: (each) => bytes(loadOf(each)?.free_bytes) },
+            ]}
+          />
+        </Outdated>
       )}
     </Loaded>
   );

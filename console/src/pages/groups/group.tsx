@@ -6,6 +6,7 @@ import { link } from "../../lib/route";
 import { Action } from "../../ui/action";
 import { Chart } from "../../ui/chart";
 import { DialogButton } from "../../ui/dialog";
+import { Outdated } from "../../ui/freshness";
 import { Card, Facts, Figures, Page, Views } from "../../ui/layout";
 import { Age, Aged } from "../../ui/marks";
 import { Loaded, NotAllowed, Notice } from "../../ui/states";
@@ -110,7 +111,13 @@ export function GroupPage({ name, view }: { name: string; view?: string }) {
     <Page
       title={name}
       parent="Groups"
-      badges={current && <GroupBadge state={current.state} />}
+      badges={
+        current && (
+          <Outdated when={answer.isOld}>
+            <GroupBadge state={current.state} />
+          </Outdated>
+        )
+      }
       actions={current && rights.data && <Actions group={current} rights={rights.data} />}
     >
       <Loaded from={rights}>

@@ -8,7 +8,8 @@ import { Button } from "../../ui/button";
 import { Command } from "../../ui/command";
 import { Closing, Dialog, DialogButton } from "../../ui/dialog";
 import { Filter, submitting } from "../../ui/form";
-import { Badge, Card } from "../../ui/layout";
+import { Card } from "../../ui/layout";
+import { LiveBadge } from "../../ui/live_badge";
 import { Empty, Loaded } from "../../ui/states";
 import { PAGE_ROWS, Table } from "../../ui/table";
 import { Inline, keyOf, valueIn } from "../records/payload";
@@ -132,7 +133,7 @@ export function Keys({ topic, table, canWrite }: { topic: Topic; table: TableSet
         <Button disabled={!prefix}>Look up</Button>
       </form>
       <div class="toolbar status">
-        {isLive && <Badge tone={listed.error ? "warning" : "good"}>{listed.error ? "interrupted" : "live"}</Badge>}
+        {isLive && <LiveBadge hasFailed={!!listed.error} />}
         {listed.data && <Summary pages={firstPages(listed.data)} bytesMax={table.bytesMax} />}
         <div class="actions">
           <Button kind="quiet" icon={isLive ? "pause" : "play"} onClick={() => setParams({ paused: isLive ? 1 : "" })}>

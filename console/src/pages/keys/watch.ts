@@ -34,5 +34,6 @@ export function useWatched<T>(
     };
   }, [loaded, !change, isVisible]);
 
-  return { data: loaded?.value, error: loaded || polled.isCurrent ? polled.error : undefined, isCurrent: !!loaded };
+  const error = loaded || polled.isCurrent ? polled.error : undefined;
+  return { ...polled, data: loaded?.value, error, isCurrent: !!loaded };
 }

@@ -10,7 +10,8 @@ import type { Polled } from "../../api/poll";
 import { count, plural, sum } from "../../lib/format";
 import { link } from "../../lib/route";
 import { Badge, type Tone } from "../../ui/layout";
-import { Loaded, Notice } from "../../ui/states";
+import { Notice } from "../../ui/states";
+import { Verdict } from "../../ui/verdict";
 import { BrokerLink } from "../links";
 
 const STATUSES: Record<ClusterHealthStatus, [Tone, string]> = {
@@ -95,7 +96,7 @@ export const Health = ({
   from: Polled<GetClusterHealthResponse>;
   hasTroubledQueue: boolean;
 }) => (
-  <Loaded from={from}>
+  <Verdict from={from} unknown={STATUSES.CLUSTER_HEALTH_STATUS_UNSPECIFIED[1]}>
     {({ status, findings, counts, controller_id }) => {
       const warnings = findings.filter(({ severity }) => severity !== "HEALTH_SEVERITY_INFO");
       const isAboutWork =
@@ -103,12 +104,14 @@ export const Health = ({
       const caveat = isAboutWork ? NEEDS_ATTENTION : warnings.length > 0 && SETTINGS_DIFFER;
       const [tone, title] = (status === "CLUSTER_HEALTH_STATUS_HEALTHY" && caveat) || STATUSES[status];
       const running = sum([counts?.brokers_running, counts?.brokers_draining]);
+      const brokers = plural(sum([running, counts?.brokers_fenced]), "broker");
       return (
         <section class="card health">
           <Notice tone={tone} title={title}>
             <p>
-              Running: {count(running)} of {plural(sum([running, counts?.brokers_fenced]), "broker")}.{" "}
-              {controller_id < 0 ? "There is no controller." : `Broker ${controller_id} is the controller.`}
+              {controller_id < 0
+                ? "There is no controller, so it isn't known which brokers are running."
+                : `Running: ${count(running)} of ${brokers}. Broker ${controller_id} is the controller.`}
             </p>
           </Notice>
           <ul class="findings">
@@ -119,5 +122,5 @@ export const Health = ({
         </section>
       );
     }}
-  </Loaded>
+  </Verdict>
 );

@@ -9,7 +9,8 @@ import { Button } from "../../ui/button";
 import { Command } from "../../ui/command";
 import { Closing, Dialog, DialogButton } from "../../ui/dialog";
 import { Icon } from "../../ui/icon";
-import { Badge, Card } from "../../ui/layout";
+import { Card } from "../../ui/layout";
+import { LiveBadge } from "../../ui/live_badge";
 import { Empty, Failure, Loading, Notice } from "../../ui/states";
 import { SearchDownload } from "../topics/tier";
 import { ForwardReader } from "./forward_reader";
@@ -109,7 +110,7 @@ export function Records({ topic, tier, canProduce, hasSchema }: RecordsProps) {
     <Card>
       <QueryForm query={query} partitionCount={partitionCount} />
       <div class="toolbar status">
-        {isLive && <Badge tone={error ? "warning" : "good"}>{error ? "interrupted" : "live"}</Badge>}
+        {isLive && <LiveBadge hasFailed={!!error} />}
         <Summary reading={reading} query={query} />
         <div class="actions">
           {!query.from && (

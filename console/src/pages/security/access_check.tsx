@@ -5,7 +5,8 @@ import { setParams, useRoute } from "../../lib/route";
 import { Command } from "../../ui/command";
 import { Input, Select } from "../../ui/form";
 import { Card } from "../../ui/layout";
-import { Loaded, Notice } from "../../ui/states";
+import { Notice } from "../../ui/states";
+import { Verdict } from "../../ui/verdict";
 import { aclFlags, OPERATIONS, RESOURCES } from "./acl_words";
 import { AclTable } from "./acls";
 
@@ -40,7 +41,7 @@ export function AccessCheck() {
           {!isCluster && <Input label="Name" {...name} />}
         </div>
         {isComplete ? (
-          <Loaded from={answer}>
+          <Verdict from={answer}>
             {({ allowed, explanation, acls }) => (
               <>
                 <Notice tone={allowed ? "good" : "bad"} title={allowed ? "Allowed" : "Denied"}>
@@ -53,7 +54,7 @@ export function AccessCheck() {
                 />
               </>
             )}
-          </Loaded>
+          </Verdict>
         ) : (
           <p class="muted">Enter a name to see whether the user has this right, and which ACLs decide that.</p>
         )}
