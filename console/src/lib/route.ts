@@ -47,7 +47,7 @@ export function linkWith(changes: Params): string {
 }
 
 export function navigate(href: string): void {
-  history.pushState(null, "", href);
+  if (href !== location.hash) history.pushState(null, "", href);
   route.value = readRoute();
 }
 

@@ -1,7 +1,7 @@
 import type { StoredRecord } from "../../api/records";
 import { sum } from "../../lib/format";
 import type { Params } from "../../lib/route";
-import { byTime, Reader, ROWS_MAX } from "./reader";
+import { byTime, Reader } from "./reader";
 
 const STEP_RECORDS = 100;
 const STEP_SCAN_BYTES = 1024 ** 3;
@@ -43,7 +43,7 @@ export class ForwardReader extends Reader {
     });
   }
 
-  protected merge(records: StoredRecord[]): StoredRecord[] {
-    return [...this.state.value.records, ...records].sort(byTime).slice(-ROWS_MAX);
+  protected compare(a: StoredRecord, b: StoredRecord): number {
+    return byTime(a, b);
   }
 }

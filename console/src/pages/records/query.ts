@@ -35,6 +35,9 @@ export function useQuery(): Query {
   };
 }
 
+export const isSameQuery = (a: Query, b: Query) =>
+  (Object.keys(a) as (keyof Query)[]).every((name) => a[name] === b[name]);
+
 export const hasPlace = ({ by }: Query) => by === "filter" || by === "regex";
 
 /** The parameters of the records route that select partitions and records. */

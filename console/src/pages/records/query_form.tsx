@@ -3,7 +3,7 @@ import { localTime, TIME_ZONE } from "../../lib/format";
 import { linkWith, navigate } from "../../lib/route";
 import { Button } from "../../ui/button";
 import { Checkbox, Input, Select, submitting } from "../../ui/form";
-import { hasPlace, MATCHES, PLACES, type Query } from "./query";
+import { hasPlace, isSameQuery, MATCHES, PLACES, type Query } from "./query";
 
 const HOUR_MS = 3_600_000;
 const STARTS = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time" };
@@ -20,9 +20,18 @@ function startOf(from: string): keyof typeof STARTS {
   return from.startsWith("@") ? "time" : "offset";
 }
 
+interface QueryFormProps {
+  query: Query;
+  /** The query as it's typed. */
+  draft: Query;
+  setDraft: (draft: Query) => void;
+  partitionCount: number;
+  /** The user has applied the same query again. */
+  onRepeat: () => void;
+}
+
 /** The start and the decoding take effect at once, and everything else when the form is submitted. */
-export function QueryForm({ query, partitionCount }: { query: Query; partitionCount: number }) {
-  const [draft, setDraft] = useState(query);
+export function QueryForm({ query, draft, setDraft, partitionCount, onRepeat }: QueryFormProps) {
   const [start, setStart] = useState(startOf(query.from));
   const [hasOptions, showOptions] = useState(false);
   useLayoutEffect(() => {
@@ -33,6 +42,7 @@ export function QueryForm({ query, partitionCount }: { query: Query; partitionCo
   const edit = (changes: Partial<Query>) => setDraft({ ...draft, ...changes });
   const apply = (changes: Partial<Query>) => {
     const next = { ...draft, ...changes };
+    if (isSameQuery(next, query)) onRepeat();
     navigate(linkWith({ ...next, by: next.by === "filter" ? "" : next.by }));
   };
   // A new search covers the whole topic. The user can then choose "Newest" to follow the matches.

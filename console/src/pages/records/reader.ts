@@ -4,7 +4,7 @@ import { type Progress, type Range, type ReadEvent, readEvents, type StoredRecor
 import type { Params } from "../../lib/route";
 import { Store } from "../../lib/store";
 
-export const ROWS_MAX = 1000;
+const ROWS_MAX = 1000;
 /** A row shows only the start of a key or value. */
 const PREVIEW_BYTES = 240;
 const RETRY_MS = 2000;
@@ -12,6 +12,8 @@ const RETRY_MS = 2000;
 export interface Reading {
   /** In the order in which the page shows them. */
   records: StoredRecord[];
+  /** The number of records that were shown, and have made room for later ones. */
+  dropped: number;
   isLoading: boolean;
   /** Whether `more` would read something. */
   hasMore: boolean;
@@ -29,18 +31,23 @@ export const idOf = ({ partition, offset }: StoredRecord) => `${partition}-${off
 export const byTime = (a: StoredRecord, b: StoredRecord) =>
   a.timestamp_ms - b.timestamp_ms || a.partition - b.partition || a.offset - b.offset;
 
+const NOTHING_YET: Reading = {
+  records: [],
+  dropped: 0,
+  isLoading: true,
+  hasMore: false,
+  scannedRecords: 0,
+  scannedBytes: 0,
+  fraction: 0,
+  skipped: 0,
+};
+
 export abstract class Reader {
-  readonly state = new Store<Reading>({
-    records: [],
-    isLoading: true,
-    hasMore: false,
-    scannedRecords: 0,
-    scannedBytes: 0,
-    fraction: 0,
-    skipped: 0,
-  });
+  readonly state = new Store(NOTHING_YET);
   /** From the first read. */
   ranges?: Range[];
+  /** The shown records, in the order in which they were read. */
+  #kept: StoredRecord[] = [];
   #stop = new AbortController();
   #retry?: number;
 
@@ -53,12 +60,28 @@ export abstract class Reader {
   abstract resume(isLive: boolean): void;
   /** Reads the next part. */
   abstract more(): void;
-  /** Puts new records among the shown ones, and limits their number. */
-  protected abstract merge(records: StoredRecord[]): StoredRecord[];
+  /** The order of the page. */
+  protected abstract compare(a: StoredRecord, b: StoredRecord): number;
+  /** Gets the records that have made room for later ones. */
+  protected onDropped(_: StoredRecord[]): void {}
 
   stop(): void {
     this.#stop.abort();
     clearTimeout(this.#retry);
+  }
+
+  /** Takes deleted records off the page. `starts` has the log start offset for each partition. */
+  forgetBefore(starts: Map<number, number>): void {
+    for (const range of this.ranges ?? []) range.log_start = starts.get(range.partition) ?? range.log_start;
+    const exists = ({ partition, offset }: StoredRecord) => offset >= (starts.get(partition) ?? 0);
+    if (this.#kept.every(exists)) return;
+    this.#kept = this.#kept.filter(exists);
+    this.update({ records: this.state.value.records.filter(exists) });
+  }
+
+  protected clear(): void {
+    this.#kept = [];
+    this.update(NOTHING_YET);
   }
 
   protected update(changes: Partial<Reading>): void {
@@ -103,7 +126,11 @@ export abstract class Reader {
   #add(arrived: StoredRecord[]): void {
     if (arrived.length === 0) return;
     // A read that resumes can repeat records.
-    const known = new Set(this.state.value.records.map(idOf));
-    this.update({ records: this.merge(arrived.filter((record) => !known.has(idOf(record)))) });
+    const known = new Set(this.#kept.map(idOf));
+    this.#kept.push(...arrived.filter((record) => !known.has(idOf(record))));
+    // Those that were read first go. By their times, the ones that have just arrived could go unseen.
+    const dropped = this.#kept.splice(0, Math.max(this.#kept.length - ROWS_MAX, 0));
+    this.onDropped(dropped);
+    this.update({ records: [...this.#kept].sort(this.compare), dropped: this.state.value.dropped + dropped.length });
   }
 }

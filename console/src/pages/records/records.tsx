@@ -1,6 +1,8 @@
 import type { TieredTopic, Topic } from "catamaran/v1";
-import { useEffect, useMemo } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { UNREACHABLE } from "../../api/client";
+import { listOffsets } from "../../api/offsets";
+import { SELDOM, usePoll } from "../../api/poll";
 import { PARTITIONS_MAX, type Range, recordsPath } from "../../api/records";
 import { bytes, count, plural } from "../../lib/format";
 import { setParams, useParam } from "../../lib/route";
@@ -15,21 +17,24 @@ import { Empty, Failure, Loading, Notice } from "../../ui/states";
 import { SearchDownload } from "../topics/tier";
 import { ForwardReader } from "./forward_reader";
 import { ProduceExample } from "./produce";
-import { consumeWords, type Query, selectionOf, tailLength, useQuery } from "./query";
+import { consumeWords, hasPlace, isSameQuery, type Query, selectionOf, tailLength, useQuery } from "./query";
 import { QueryForm } from "./query_form";
-import type { Reading } from "./reader";
+import type { Reader, Reading } from "./reader";
 import { RecordDetails } from "./record_details";
 import { RecordTable } from "./record_table";
 import { TailReader } from "./tail_reader";
 
 function Summary({ reading, query }: { reading: Reading; query: Query }) {
-  const { records, scannedRecords, scannedBytes, skipped, fraction } = reading;
+  const { records, dropped, scannedRecords, scannedBytes, skipped, fraction } = reading;
+  // Going back from the newest records reads dropped ones again, so only a read forward knows the total.
+  const found = plural(records.length + (query.from ? dropped : 0), "record");
   return (
     <>
       {query.q && query.from && <progress value={fraction} aria-label="Scanned part of the topic" />}
       <span class="muted summary">
-        {plural(records.length, "record")}
+        {query.q && !query.from && dropped > 0 ? `At least ${found}` : found}
         {query.q && ` found in ${count(scannedRecords)} (${bytes(scannedBytes)})`}
+        {query.from && dropped > 0 && `. The page keeps the ${count(records.length)} that it read last.`}
         {!query.from && skipped > 0 && `, ${count(skipped)} skipped because they arrived too fast`}
       </span>
     </>
@@ -43,15 +48,26 @@ function Export({ topic, query, isLive, ranges }: { topic: Topic; query: Query; 
   const offsets = /^\d+$/.test(from) ? ranges?.map((range) => range.from).join() : undefined;
   const params = { ...selectionOf(query, topic.partitions.length), from: offsets ?? from };
   const download = recordsPath(topic.name, { ...params, from: query.from ? params.from : "", download: "true" });
+  const words = consumeWords(topic.name, query, isLive ? from : `${from}:end`);
+  const request = { path: recordsPath(topic.name, { ...params, follow: isLive ? "true" : "" }) };
   return (
     <>
       <DialogButton kind="quiet" icon="terminal" text="Command">
         <Dialog title="Read these records in a terminal">
           <div class="stack">
-            <Command
-              words={consumeWords(topic.name, query, isLive ? from : `${from}:end`)}
-              request={{ path: recordsPath(topic.name, { ...params, follow: isLive ? "true" : "" }) }}
-            />
+            {words && query.q && hasPlace(query) ? (
+              <>
+                <Command request={request} />
+                <Notice tone="info" title="The command line can find fewer records">
+                  <p>
+                    <code>--grep</code> doesn't search the names of headers, and doesn't ignore the spaces in JSON.
+                  </p>
+                </Notice>
+                <Command words={words} />
+              </>
+            ) : (
+              <Command words={words} request={request} />
+            )}
           </div>
         </Dialog>
       </DialogButton>
@@ -63,6 +79,25 @@ function Export({ topic, query, isLive, ranges }: { topic: Topic; query: Query; 
   );
 }
 
+/** Takes the records off the page that retention or a user has deleted since they were read. */
+function useLogStarts({ topic_id, partitions }: Topic, query: Query, reader: Reader) {
+  const shown = query.partition
+    ? [Number(query.partition)]
+    : partitions.slice(0, PARTITIONS_MAX).map((each) => each.partition);
+  const load = async (signal: AbortSignal) => {
+    const results = await listOffsets(topic_id, shown, "EARLIEST", signal);
+    return new Map(
+      results.flatMap(({ offset, error }, index) => (error ? [] : [[shown[index] ?? -1, Number(offset)]])),
+    );
+  };
+  const { data } = usePoll(
+    shown.every(Number.isInteger) && load,
+    [topic_id, query.partition, partitions.length],
+    SELDOM,
+  );
+  useEffect(() => data && reader.forgetBefore(data), [data]);
+}
+
 interface RecordsProps {
   topic: Topic;
   tier?: TieredTopic;
@@ -72,13 +107,16 @@ interface RecordsProps {
 
 export function Records({ topic, tier, canProduce, hasSchema }: RecordsProps) {
   const query = useQuery();
+  const [draft, setDraft] = useState(query);
+  const [repetitions, setRepetitions] = useState(0);
   const partitionCount = topic.partitions.length;
   const reader = useMemo(() => {
     const selection = selectionOf(query, partitionCount);
     return query.from
       ? new ForwardReader(topic.name, selection, query.from)
       : new TailReader(topic.name, selection, tailLength(query, partitionCount));
-  }, [topic.topic_id, partitionCount, JSON.stringify(query)]);
+  }, [topic.topic_id, partitionCount, JSON.stringify(query), repetitions]);
+  useLogStarts(topic, query, reader);
   const reading = useStore(reader.state);
   const { records, isLoading, hasMore, error } = reading;
   const isLive = useParam("paused") === "" && !query.from;
@@ -108,7 +146,13 @@ export function Records({ topic, tier, canProduce, hasSchema }: RecordsProps) {
     );
   return (
     <Card>
-      <QueryForm query={query} partitionCount={partitionCount} />
+      <QueryForm
+        query={query}
+        draft={draft}
+        setDraft={setDraft}
+        partitionCount={partitionCount}
+        onRepeat={() => setRepetitions(repetitions + 1)}
+      />
       <div class="toolbar status">
         {isLive && <LiveBadge hasFailed={!!error} />}
         <Summary reading={reading} query={query} />
@@ -127,7 +171,16 @@ export function Records({ topic, tier, canProduce, hasSchema }: RecordsProps) {
               Stop
             </Button>
           )}
-          <Export topic={topic} query={query} isLive={isLive} ranges={reader.ranges} />
+          {isSameQuery(draft, query) ? (
+            <Export topic={topic} query={query} isLive={isLive} ranges={reader.ranges} />
+          ) : (
+            <>
+              <span class="muted">Apply the search first.</span>
+              <Button kind="quiet" icon="download" disabled>
+                Download
+              </Button>
+            </>
+          )}
         </div>
       </div>
       {partitionCount > PARTITIONS_MAX && !query.partition && (

@@ -1,6 +1,6 @@
 import type { Range, StoredRecord } from "../../api/records";
 import type { Params } from "../../lib/route";
-import { byTime, Reader, ROWS_MAX } from "./reader";
+import { byTime, Reader } from "./reader";
 
 /** If more records arrive at once, the broker skips the older ones. */
 const BURST_RECORDS_MAX = 100;
@@ -36,7 +36,7 @@ export class TailReader extends Reader {
   more(): void {
     this.#isGoingBack = true;
     const ranges = this.ranges ?? [];
-    const until = ranges.map((range) => this.#firstOf(range));
+    const until = ranges.map((range) => Math.max(this.#firstOf(range), range.log_start));
     const from = ranges.map((range) => Math.max(this.#firstOf(range) - this.length, range.log_start));
     this.run(async (signal) => {
       this.update({ isLoading: true });
@@ -46,21 +46,28 @@ export class TailReader extends Reader {
     });
   }
 
-  protected merge(records: StoredRecord[]): StoredRecord[] {
-    const all = [...this.state.value.records, ...records].sort((a, b) => byTime(b, a));
-    if (this.#isGoingBack) return all.slice(-ROWS_MAX);
-    for (const { partition, offset } of all.slice(ROWS_MAX)) {
+  override forgetBefore(starts: Map<number, number>): void {
+    super.forgetBefore(starts);
+    if (!this.state.value.isLoading) this.#finishLoading();
+  }
+
+  protected compare(a: StoredRecord, b: StoredRecord): number {
+    return byTime(b, a);
+  }
+
+  protected override onDropped(records: StoredRecord[]): void {
+    if (this.#isGoingBack || records.length === 0) return;
+    for (const { partition, offset } of records) {
       this.#firstShown.set(partition, Math.max(this.#firstShown.get(partition) ?? 0, offset + 1));
-      this.update({ hasMore: true });
     }
-    return all.slice(0, ROWS_MAX);
+    this.update({ hasMore: true });
   }
 
   async #readEnd(signal: AbortSignal): Promise<void> {
     this.#isGoingBack = false;
     this.#next = this.ranges = undefined;
     this.#firstShown.clear();
-    this.update({ records: [], isLoading: true });
+    this.clear();
     let end: string | undefined;
     await this.read({ from: -this.length }, signal, ({ next }) => {
       end = next;
