@@ -69,7 +69,7 @@ class Deletion(ConsoleTest):
         tab.see("This deletes no records now")
         tab.fill("Type ledger to confirm", "ledger")
         tab.press("Enter")
-        tab.see("Changed retention.ms.")
+        tab.see("Changed retention.ms.", "(30 d)")
         self.assertEqual(self.retention_ms("ledger"), 30 * 24 * HOUR_MS)
         tab.click("Change retention.ms")
         tab.click("Reset to the default")

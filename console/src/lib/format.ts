@@ -43,6 +43,9 @@ export const duration = ifKnown((ms) => {
 export const plural = (quantity: Quantity, noun: string) =>
   `${count(quantity)} ${noun}${Number(quantity) === 1 ? "" : "s"}`;
 
+/** For a number that can be too low. */
+export const atLeast = (isLowerLimit: boolean, amount: string) => (isLowerLimit ? `at least ${amount}` : amount);
+
 export function clockTime(ms: number): string {
   const time = new Date(ms);
   return [time.getHours(), time.getMinutes(), time.getSeconds()].map((part) => padded(part)).join(":");

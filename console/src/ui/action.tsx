@@ -24,6 +24,12 @@ export function useAttempt() {
   return { ...state, attempt };
 }
 
+/** For the `check` or `conditions` of an Action, if the target is no longer what the dialog shows. Refreshes the page. */
+export function refuseAsChanged(change: string): never {
+  refreshAll();
+  throw new ApiError("CHANGED", `${change} Your request wasn't sent.`);
+}
+
 interface ActionProps<T> {
   title: string;
   /** The text of the button that sends the request. */
@@ -32,6 +38,8 @@ interface ActionProps<T> {
   request: Post<T> | ((signal: AbortSignal) => Promise<T>);
   /** Runs before the request. If it returns false, nothing is sent, and the dialog stays open. */
   check?: (signal: AbortSignal) => Promise<boolean>;
+  /** Runs after `check`. Returns further fields for the request, with which the broker refuses it after a change. */
+  conditions?: (signal: AbortSignal) => Promise<object>;
   /** The same action on the command line. Undefined: the command line can't do it. */
   words: Words | undefined;
   input?: string;
@@ -69,8 +77,12 @@ export function Action<T>(props: ActionProps<T>) {
 
   const submit = async () => {
     const { signal } = closing;
-    if (props.check && (!(await props.check(signal)) || signal.aborted)) return;
-    announce(props.done(await (typeof request === "function" ? request(signal) : send(request))));
+    if (props.check && !(await props.check(signal))) return;
+    const conditions = await props.conditions?.(signal);
+    if (signal.aborted) return;
+    const answer =
+      typeof request === "function" ? request(signal) : send({ ...request, body: { ...request.body, ...conditions } });
+    announce(props.done(await answer));
     close();
     if (props.next) navigate(props.next);
     refreshAll();

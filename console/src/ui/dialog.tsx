@@ -7,15 +7,24 @@ const CloseDialog = createContext(() => {});
 /** Returns the function that closes the surrounding dialog. */
 export const useClose = () => useContext(CloseDialog);
 
-/** Opens its children, which contain a Dialog. They exist only while it is open, so each time starts afresh. */
-export function DialogButton({ text, children, ...button }: Omit<ButtonProps, "onClick"> & { text?: string }) {
-  const [isOpen, setOpen] = useState(false);
+interface DialogButtonProps extends Omit<ButtonProps, "onClick"> {
+  text?: string;
+  /** The open dialog gets the page's new data. Only for a dialog whose action and target don't depend on that data. */
+  followsPage?: boolean;
+}
+
+/**
+ * Opens its children, which contain a Dialog. They exist only while it is open, so each time starts afresh. They keep the
+ * properties that they had at the click, so a refresh of the page can't change what the user is about to confirm.
+ */
+export function DialogButton({ text, followsPage, children, ...button }: DialogButtonProps) {
+  const [opened, setOpened] = useState<{ children: ComponentChildren }>();
   return (
     <>
-      <Button {...button} onClick={() => setOpen(true)}>
+      <Button {...button} onClick={() => setOpened({ children })}>
         {text}
       </Button>
-      {isOpen && <Closing onClose={() => setOpen(false)}>{children}</Closing>}
+      {opened && <Closing onClose={() => setOpened(undefined)}>{followsPage ? children : opened.children}</Closing>}
     </>
   );
 }

@@ -13,11 +13,11 @@ interface Props {
   description: BrokerDescription;
 }
 
-const Drain = ({ id, description: { leader_count, movable_leader_count } }: Props) => (
+const Drain = ({ id, description: { broker, leader_count, movable_leader_count } }: Props) => (
   <Action
     title={`Drain broker ${id}`}
     verb="Drain"
-    request={rpc("BrokerService/DrainBroker", { broker_id: id })}
+    request={rpc("BrokerService/DrainBroker", { broker_id: id, broker_epoch: broker?.broker_epoch })}
     words={["broker", "drain", id]}
     done={() => `Broker ${id} is draining.`}
   >
@@ -29,11 +29,11 @@ const Drain = ({ id, description: { leader_count, movable_leader_count } }: Prop
   </Action>
 );
 
-const Undrain = ({ id }: Props) => (
+const Undrain = ({ id, description: { broker } }: Props) => (
   <Action
     title={`Stop draining broker ${id}`}
     verb="Stop draining"
-    request={rpc("BrokerService/UndrainBroker", { broker_id: id })}
+    request={rpc("BrokerService/UndrainBroker", { broker_id: id, broker_epoch: broker?.broker_epoch })}
     words={["broker", "undrain", id]}
     done={() => `Broker ${id} is no longer draining.`}
   >

@@ -35,12 +35,12 @@ const DeleteGroup = ({ group: { group, members } }: { group: Group }) => (
 const Actions = ({ group, rights }: { group: Group; rights: Rights }) => (
   <>
     {rights.canChange("DELETE") && (
-      <DialogButton text="Delete">
+      <DialogButton text="Delete" followsPage>
         <DeleteGroup group={group} />
       </DialogButton>
     )}
     {rights.canChange("READ") && group.positions.length > 0 && (
-      <DialogButton kind="primary" text="Reset offsets">
+      <DialogButton kind="primary" text="Reset offsets" followsPage>
         <ResetOffsets group={group} />
       </DialogButton>
     )}

@@ -1,6 +1,6 @@
 import type { AlterOffsetsResponse } from "catamaran/v1";
 import { ApiError, rpc } from "../../api/client";
-import { count, plural, sum } from "../../lib/format";
+import { atLeast, count, plural, sum } from "../../lib/format";
 import { Action } from "../../ui/action";
 import { Checkbox, useForm } from "../../ui/form";
 import { Loaded, Notice } from "../../ui/states";
@@ -9,17 +9,22 @@ import type { Group } from "./lag";
 import { PREVIEW_ROWS_MAX, useResetForm } from "./reset_form";
 import type { Move } from "./reset_plan";
 
-const changeOf = ({ committed, to }: Move) => (Number(committed.offset) < 0 ? 0 : to - Number(committed.offset));
+/** Like the lag, it counts from the first record if no later offset is committed. */
+const changeOf = ({ committed, to, start }: Move) => to - Math.max(Number(committed.offset), start);
 
-function Preview({ moves }: { moves: Move[] }) {
+function Preview({ moves, isRunning }: { moves: Move[]; isRunning: boolean }) {
   const changes = moves.map(changeOf);
   const again = sum(changes.filter((change) => change < 0));
   const skipped = sum(changes.filter((change) => change > 0));
   return (
     <>
       <p>
-        The group reads <strong>{plural(Math.abs(again), "record")}</strong> again, and skips{" "}
+        The group reads <strong>{atLeast(isRunning, plural(Math.abs(again), "record"))}</strong> again, and skips{" "}
+        {isRunning && "up to "}
         <strong>{plural(skipped, "record")}</strong>.
+        {isRunning && " Its members read on until you confirm, and the new offsets stay as shown."}
+        {moves.some(({ committed }) => Number(committed.offset) < 0) &&
+          " A partition without a committed offset counts from its first record."}
         {moves.length > PREVIEW_ROWS_MAX && ` These are the first of ${count(moves.length)} partitions:`}
       </p>
       <Table
@@ -68,7 +73,7 @@ export function ResetOffsets({ group }: { group: Group }) {
           <Checkbox label="Fence the members: they join again and resume at the new offsets" {...bind("fence")} />
         </Notice>
       )}
-      {plan && <Loaded from={plan}>{(planned) => <Preview moves={planned} />}</Loaded>}
+      {plan && <Loaded from={plan}>{(planned) => <Preview moves={planned} isRunning={hasMembers} />}</Loaded>}
     </Action>
   );
 }

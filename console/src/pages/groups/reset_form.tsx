@@ -8,6 +8,8 @@ import { type Place, planReset, TARGETS, type Target } from "./reset_plan";
 const HOUR_MS = 3_600_000;
 export const PREVIEW_ROWS_MAX = 100;
 
+const nameOf = ({ topic, partition }: Place) => `${topic}-${partition}`;
+
 function targetWords({ kind, amount }: Target): Words {
   if (kind === "earliest" || kind === "latest") return [`--to-${kind}`];
   if (kind === "datetime") return ["--to-datetime", new Date(amount).toJSON()?.replace(".000", "") ?? "TIME"];
@@ -30,8 +32,19 @@ export function useResetForm(all: Place[]) {
   );
   const isComplete = kind === "earliest" || kind === "latest" || !Number.isNaN(target.amount);
   const plan = usePoll(isComplete && ((signal) => planReset(chosen, target, signal)), [topic, partition, target], ONCE);
-  const moves = (plan.isCurrent && !plan.error && plan.data) || [];
-  const offsets = moves.map(({ committed: { topic, partition }, to }) => ({ topic, partition, offset: String(to) }));
+  // The new offsets stay as they were planned. What they mean depends on how far the readers have come since.
+  const places = new Map(all.map((each) => [nameOf(each), each]));
+  const planned = plan.data?.map((move) => ({
+    ...move,
+    committed: { ...move.committed, offset: places.get(nameOf(move.committed))?.offset ?? move.committed.offset },
+  }));
+  const moves = (plan.isCurrent && !plan.error && planned) || [];
+  const offsets = moves.map(({ committed: { topic, topic_id, partition }, to }) => ({
+    topic,
+    topic_id,
+    partition,
+    offset: String(to),
+  }));
   const topics = { "": "All topics", ...Object.fromEntries(all.map((each) => [each.topic, each.topic])) };
   const words = [flag("--topic", topic), flag("--partition", partition), targetWords(target)];
   const fields = (
@@ -46,5 +59,5 @@ export function useResetForm(all: Place[]) {
       <Input label="Partition" type="number" min={0} placeholder="All" {...bind("partition")} />
     </div>
   );
-  return { fields, words, plan: isComplete && plan, moves, offsets };
+  return { fields, words, plan: isComplete && { ...plan, data: planned }, moves, offsets };
 }

@@ -16,12 +16,14 @@ export interface Target {
   amount: number;
 }
 
-export type Place = Pick<PartitionOffset, "topic" | "partition" | "offset">;
+export type Place = Pick<PartitionOffset, "topic" | "partition" | "offset"> & { topic_id?: string };
 
 export interface Move {
   /** Its offset is -1 if the group has committed none. */
   committed: Place;
   to: number;
+  /** Of the partition's log. */
+  start: number;
   end: number;
 }
 
@@ -29,7 +31,7 @@ export interface Move {
 function moveOf(committed: Place, { from, log_start, log_end }: Range, { kind, amount }: Target): Move {
   const current = Number(committed.offset) < 0 ? log_start : Number(committed.offset);
   const wanted = kind === "offset" ? amount : kind === "shift" ? current + amount : from;
-  return { committed, to: Math.min(Math.max(wanted, log_start), log_end), end: log_end };
+  return { committed, to: Math.min(Math.max(wanted, log_start), log_end), start: log_start, end: log_end };
 }
 
 export async function planReset(offsets: Place[], target: Target, signal: AbortSignal): Promise<Move[]> {

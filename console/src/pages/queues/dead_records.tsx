@@ -1,11 +1,11 @@
 // The two things that a user can do with a queue's dead records. Their calls have the same fields.
 import type { DiscardDeadRecordsResponse, RedriveQueueResponse } from "catamaran/v1";
-import { ApiError, rpc } from "../../api/client";
+import { ApiError, call, rpc } from "../../api/client";
 import { ONCE, useCall } from "../../api/poll";
-import { plural } from "../../lib/format";
+import { count, plural } from "../../lib/format";
 import { flag } from "../../lib/shell";
-import { Action } from "../../ui/action";
-import { Input, Select, useForm } from "../../ui/form";
+import { Action, refuseAsChanged } from "../../ui/action";
+import { Checkbox, Input, Select, useForm } from "../../ui/form";
 import { Loaded, Notice } from "../../ui/states";
 
 export const REDRIVE = {
@@ -37,13 +37,21 @@ export function outcome(
 }
 
 export function DeadRecords({ name, topics = [], remedy }: { name: string; topics?: string[]; remedy: Remedy }) {
-  const [form, bind] = useForm({ topic: "", partition: "", offset: "" });
+  const [form, bind] = useForm({ topic: "", partition: "", offset: "", includesLater: false });
   const { topic } = form;
   const partition = topic && form.partition;
   const offset = partition && form.offset;
   const fields = { queue: name, topic, partition: partition ? +partition : undefined, offset: offset || undefined };
   const preview = useCall(remedy.method, { ...fields, validate_only: true }, ONCE);
   const options = { "": "All topics", ...Object.fromEntries(topics.map((each) => [each, each])) };
+  const shown = Number(preview.data?.records);
+  const canLoseMore = remedy === DISCARD && !offset;
+  // The request has no limit, so it takes all records that are dead when it arrives.
+  const hasNoMore = async (signal: AbortSignal) => {
+    const { records } = await call(remedy.method, { ...fields, validate_only: true }, signal);
+    return Number(records) <= shown || refuseAsChanged(`${count(records)} records are dead now, not ${count(shown)}.`);
+  };
+  const isLimited = canLoseMore && !form.includesLater;
   return (
     <Action
       title={`${remedy.verb} the dead records of ${name}`}
@@ -53,8 +61,9 @@ export function DeadRecords({ name, topics = [], remedy }: { name: string; topic
         ["queue", remedy.command, name],
         [flag("--topic", topic), flag("--partition", partition), flag("--offset", offset)],
       ]}
+      check={isLimited ? hasNoMore : undefined}
       confirm={name}
-      confirmed={JSON.stringify(fields)}
+      confirmed={JSON.stringify([fields, isLimited && shown])}
       isBlocked={!preview.isCurrent || preview.error !== undefined}
       done={(answer) => outcome(remedy, answer)}
     >
@@ -67,6 +76,7 @@ export function DeadRecords({ name, topics = [], remedy }: { name: string; topic
         {({ records, failed }) => (
           <>
             <p>
+              {!offset && "At least "}
               <strong>{plural(records, "record")}</strong> {remedy.effect}. Any dead letters stay in their topic.
             </p>
             {failed.length > 0 && (
@@ -77,6 +87,7 @@ export function DeadRecords({ name, topics = [], remedy }: { name: string; topic
           </>
         )}
       </Loaded>
+      {canLoseMore && <Checkbox label="Also discard the records that die until I confirm" {...bind("includesLater")} />}
     </Action>
   );
 }

@@ -1,7 +1,7 @@
 import type { DescribeQueueResponse, QueuePartition } from "catamaran/v1";
 import { rpc } from "../../api/client";
 import type { Rights } from "../../api/rights";
-import { count, plural, sum } from "../../lib/format";
+import { atLeast, count, plural, sum } from "../../lib/format";
 import { link } from "../../lib/route";
 import { Action } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
@@ -18,6 +18,36 @@ const StopMembers = ({ members }: Queue) =>
     <Notice tone="warning">The queue has {plural(members.length, "member")}. Stop Kafka's clients first.</Notice>
   );
 
+interface LostJobsProps {
+  scheduled: number;
+  /** Whether all of the scheduled jobs go. */
+  areAllLost: boolean;
+  /** Whether waiting or uncounted records go, too. A job counts as waiting until the queue has read it. */
+  mightBeMore: boolean;
+}
+
+function LostJobs({ scheduled, areAllLost, mightBeMore }: LostJobsProps) {
+  if (scheduled === 0 && !mightBeMore) return null;
+  const jobs = plural(scheduled, "scheduled job");
+  const hasNumber = !mightBeMore || (areAllLost && scheduled > 0);
+  const amount = areAllLost ? atLeast(mightBeMore, jobs) : `up to ${jobs}`;
+  return (
+    <Notice
+      tone={scheduled > 0 ? "bad" : "warning"}
+      title={hasNumber ? `This discards ${amount}` : "This might discard scheduled jobs"}
+    >
+      <p>
+        No worker gets a discarded job, even if the job isn't due yet.
+        {mightBeMore &&
+          " Waiting records are discarded, too. Those that the queue hasn't read yet can be jobs for later."}
+      </p>
+    </Notice>
+  );
+}
+
+const hasUncounted = ({ counts, error }: Pick<QueuePartition, "counts" | "error">) =>
+  !!error || Number(counts?.waiting) > 0;
+
 const DeleteQueue = (queue: Queue) => (
   <Action
     title={`Delete ${queue.name}`}
@@ -30,9 +60,11 @@ const DeleteQueue = (queue: Queue) => (
     next={link(["queues"])}
   >
     <p>This deletes the queue, its progress and its settings permanently. Its topics and its dead letters stay.</p>
-    {Number(queue.queue?.counts?.scheduled) > 0 && (
-      <Notice tone="bad" title={`This discards ${plural(queue.queue?.counts?.scheduled, "scheduled job")}`} />
-    )}
+    <LostJobs
+      scheduled={Number(queue.queue?.counts?.scheduled ?? 0)}
+      areAllLost
+      mightBeMore={hasUncounted(queue.queue ?? {})}
+    />
     <StopMembers {...queue} />
   </Action>
 );
@@ -59,19 +91,22 @@ const NewStarts = ({ moves }: { moves: Move[] }) => (
 
 /** The counts don't say where the scheduled jobs are, so the number is exact only for a new start at the end. */
 function DiscardedJobs({ moves, partitions }: { moves: Move[]; partitions: QueuePartition[] }) {
-  const scheduled = new Map(partitions.map((each) => [`${each.topic}-${each.partition}`, each.counts?.scheduled]));
-  const losses = moves
-    .map(({ committed: { topic, partition, offset }, to, end }) => ({
-      jobs: Math.min(Number(scheduled.get(`${topic}-${partition}`) ?? 0), to - Number(offset)),
-      isExact: to === end,
-    }))
-    .filter(({ jobs }) => jobs > 0);
-  if (losses.length === 0) return null;
-  const jobs = plural(sum(losses.map((each) => each.jobs)), "scheduled job");
+  const byName = new Map(partitions.map((each) => [`${each.topic}-${each.partition}`, each]));
+  const losses = moves.flatMap(({ committed: { topic, partition, offset }, to, start, end }) => {
+    const described = byName.get(`${topic}-${partition}`);
+    const skipped = to - Math.max(Number(offset), start);
+    if (!described || skipped <= 0) return [];
+    const jobs = Math.min(Number(described.counts?.scheduled ?? 0), skipped);
+    // The plan can have records that arrived after the counts.
+    const isUncounted = hasUncounted(described) || to > Number(described.end_offset);
+    return [{ jobs, isExact: jobs === 0 || to >= Math.max(end, Number(described.end_offset)), isUncounted }];
+  });
   return (
-    <Notice tone="bad" title={`This discards ${losses.every(({ isExact }) => isExact) ? "" : "up to "}${jobs}`}>
-      <p>No worker gets a job before the new start, even if the job isn't due yet.</p>
-    </Notice>
+    <LostJobs
+      scheduled={sum(losses.map(({ jobs }) => jobs))}
+      areAllLost={losses.every(({ isExact }) => isExact)}
+      mightBeMore={losses.some(({ isUncounted }) => isUncounted)}
+    />
   );
 }
 
@@ -90,6 +125,7 @@ function ResetQueue(queue: Queue) {
       request={rpc("QueueService/ResetQueue", { queue: queue.name, starts: offsets })}
       words={["queue", "reset", queue.name, words]}
       confirm={queue.name}
+      confirmed={JSON.stringify(offsets)}
       isBlocked={moves.length === 0 || queue.members.length > 0}
       done={() => `Reset ${plural(offsets.length, "partition")}.`}
       isWide
@@ -105,13 +141,13 @@ function ResetQueue(queue: Queue) {
 export const QueueActions = ({ rights, ...queue }: Queue & { rights: Rights }) => (
   <>
     {rights.canChange("DELETE") && (
-      <DialogButton text="Delete">
+      <DialogButton text="Delete" followsPage>
         <DeleteQueue {...queue} />
       </DialogButton>
     )}
     {rights.canChange("READ") && queue.partitions.length > 0 && (
       <>
-        <DialogButton text="Reset">
+        <DialogButton text="Reset" followsPage>
           <ResetQueue {...queue} />
         </DialogButton>
         <DialogButton text="Discard">

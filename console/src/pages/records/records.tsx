@@ -52,7 +52,7 @@ function Export({ topic, query, isLive, ranges }: { topic: Topic; query: Query; 
   const request = { path: recordsPath(topic.name, { ...params, follow: isLive ? "true" : "" }) };
   return (
     <>
-      <DialogButton kind="quiet" icon="terminal" text="Command">
+      <DialogButton kind="quiet" icon="terminal" text="Command" followsPage>
         <Dialog title="Read these records in a terminal">
           <div class="stack">
             {words && query.q && hasPlace(query) ? (

@@ -1,8 +1,8 @@
 import type { SchemaVersion } from "catamaran/v1";
-import { rpc } from "../../api/client";
+import { call, rpc } from "../../api/client";
 import { plural } from "../../lib/format";
 import { link } from "../../lib/route";
-import { Action } from "../../ui/action";
+import { Action, refuseAsChanged } from "../../ui/action";
 
 interface DeleteProps {
   subject: string;
@@ -16,6 +16,14 @@ export function DeleteSchemas({ subject, versions, only }: DeleteProps) {
   const chosen = only ? [only] : versions;
   const permanent = chosen.every(({ deleted }) => deleted);
   const what = only ? `version ${only.version} of ${subject}` : subject;
+  // The request can name one version, but no list of them.
+  const hasNoOthers = async (signal: AbortSignal) => {
+    const now = await call("SchemaService/GetSubject", { subject, include_deleted: true }, signal);
+    const added = now.versions.find(
+      ({ version, id }) => !versions.some((seen) => seen.version === version && seen.id === id),
+    );
+    return !added || refuseAsChanged(`Version ${added.version} was registered since this dialog opened.`);
+  };
   return (
     <Action
       title={`Delete ${what}`}
@@ -26,6 +34,7 @@ export function DeleteSchemas({ subject, versions, only }: DeleteProps) {
         permanent: permanent || undefined,
       })}
       words={["schema", "delete", subject, only && ["--version", only.version], permanent && "--permanent"]}
+      check={only ? undefined : hasNoOthers}
       confirm={permanent ? subject : undefined}
       isDangerous
       done={(done) =>

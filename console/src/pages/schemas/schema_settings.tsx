@@ -1,4 +1,5 @@
 import type { GetSchemaSettingsResponse, SchemaCompatibility, SchemaMode, SchemaSettings } from "catamaran/v1";
+import { useState } from "preact/hooks";
 import { rpc } from "../../api/client";
 import { ONCE, useCall } from "../../api/poll";
 import { flag } from "../../lib/shell";
@@ -62,7 +63,8 @@ function changeOf(subject: string, before: Texts, after: Texts, force: boolean) 
 }
 
 function SettingsForm({ subject, title, of }: { subject: string; title: string; of: GetSchemaSettingsResponse }) {
-  const [own, effective] = [textsOf(of.own), textsOf(of.effective)];
+  // The request has the differences from what the form began with, so it doesn't undo another user's change.
+  const [[own, effective]] = useState([textsOf(of.own), textsOf(of.effective)] as const);
   const [{ force, ...form }, bind] = useForm({ ...own, force: false });
   const startsImport = form.mode === "SCHEMA_MODE_IMPORT" && own.mode !== form.mode;
   const select = (

@@ -1,5 +1,5 @@
-import { rpc } from "../../api/client";
-import { SELDOM, useCall } from "../../api/poll";
+import type { ConfigDescription, Topic } from "catamaran/v1";
+import { call, rpc } from "../../api/client";
 import { useClusterRights } from "../../api/rights";
 import { Page } from "../../ui/layout";
 import { Settings } from "./settings";
@@ -16,18 +16,25 @@ const TOPIC_PARTS = {
   Compaction: /^(delete\.retention\.|min\.cleanable\.|(min|max)\.compaction\.)/,
 };
 
-export const TopicSettings = ({ name, canChange }: { name: string; canChange: boolean }) => (
+export const TopicSettings = ({ topic: { name, topic_id }, canChange }: { topic: Topic; canChange: boolean }) => (
   <Settings
     name={`topic/${name}`}
     origin="CONFIG_ORIGIN_TOPIC"
     parts={TOPIC_PARTS}
-    from={useCall("TopicService/GetTopic", { name }, SELDOM)}
-    settings={({ topic }) => topic?.configs.map((each) => ({ ...each, description: MEANINGS[each.name] }))}
+    load={async (signal) => {
+      const { configs = [], version } = (await call("TopicService/GetTopic", { name, topic_id }, signal)).topic ?? {};
+      return { settings: configs.map((each) => ({ ...each, description: MEANINGS[each.name] })), version };
+    }}
     update={(changes) => rpc("TopicService/UpdateTopicConfig", { name, ...changes })}
     question={(changes) => ({ topics: [{ topic: name, ...changes }] })}
     canChange={canChange}
   />
 );
+
+const configIn = ({ config }: { config?: ConfigDescription }) => ({
+  settings: config?.settings ?? [],
+  version: config?.version,
+});
 
 const QUEUE_SETTING = /^(share|errors\.deadletterqueue)\./;
 
@@ -44,8 +51,10 @@ export const GroupSettings = ({
   <Settings
     name={`group/${name}`}
     origin="CONFIG_ORIGIN_GROUP"
-    from={useCall("ConfigService/GetGroupConfig", { group_id: name }, SELDOM)}
-    settings={({ config }) => config?.settings.filter((each) => QUEUE_SETTING.test(each.name) === isQueue)}
+    load={async (signal) => {
+      const { settings, version } = configIn(await call("ConfigService/GetGroupConfig", { group_id: name }, signal));
+      return { settings: settings.filter((each) => QUEUE_SETTING.test(each.name) === isQueue), version };
+    }}
     update={(changes) => rpc("ConfigService/UpdateGroupConfig", { group_id: name, ...changes })}
     canChange={canChange}
   />
@@ -55,8 +64,7 @@ export const BrokerSettings = ({ id }: { id: number }) => (
   <Settings
     name={`broker/${id}`}
     origin="CONFIG_ORIGIN_BROKER_OVERRIDE"
-    from={useCall("ConfigService/GetBrokerConfig", { broker_id: id }, SELDOM)}
-    settings={({ config }) => config?.settings}
+    load={(signal) => call("ConfigService/GetBrokerConfig", { broker_id: id }, signal).then(configIn)}
     update={(changes) => rpc("ConfigService/UpdateBrokerConfig", { broker_id: id, ...changes })}
     canChange={useClusterRights().canChange("ALTER_CONFIGS")}
   />
@@ -67,8 +75,7 @@ export const ClusterSettingsPage = () => (
     <Settings
       name="cluster"
       origin="CONFIG_ORIGIN_CLUSTER"
-      from={useCall("ConfigService/GetClusterConfig", {}, SELDOM)}
-      settings={({ config }) => config?.settings}
+      load={(signal) => call("ConfigService/GetClusterConfig", {}, signal).then(configIn)}
       update={(changes) => rpc("ConfigService/UpdateClusterConfig", changes)}
       question={(changes) => ({
         set_cluster_configs: changes.set_configs,

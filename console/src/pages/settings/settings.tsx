@@ -1,9 +1,9 @@
 import type { ConfigEntry, ConfigOrigin } from "catamaran/v1";
 import type { Post } from "../../api/client";
-import type { Polled } from "../../api/poll";
+import { SELDOM, usePoll } from "../../api/poll";
 import { setParams, useParam } from "../../lib/route";
 import { NO_LIMIT, noLimitOf, unitOf, withoutUnit, withUnit } from "../../lib/units";
-import { Action } from "../../ui/action";
+import { Action, refuseAsChanged } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Checkbox, Filter, Input, Select, useFilter, useForm } from "../../ui/form";
 import { Badge, Card } from "../../ui/layout";
@@ -18,11 +18,18 @@ interface Changes {
   remove_configs?: string[];
 }
 
+interface Described {
+  settings: Setting[];
+  /** Changes with each of the scope's settings. */
+  version?: string;
+}
+
 interface Scope {
   /** As `catamaran config` names it, such as "topic/orders". */
   name: string;
   /** The origin of the values that are set in this scope. */
   origin: ConfigOrigin;
+  load: (signal: AbortSignal) => Promise<Described>;
   update: (changes: Changes) => Post<unknown>;
   /** For a scope whose settings can delete records: how to ask the broker about that. */
   question?: (changes: Changes) => Question;
@@ -75,12 +82,20 @@ function ChangeSetting({ scope, setting }: { scope: Scope; setting: Setting }) {
   const choices = CHOICES.find(([pattern]) => pattern.test(name))?.[1];
   const changes = isReset ? { remove_configs: [name] } : { set_configs: { [name]: value } };
   const { warning, ...guard } = useDeletionGuard(scope.question?.(changes));
+  // The page's own version would also refuse this change after that of another setting.
+  const ifUnchanged = async (signal: AbortSignal) => {
+    const { settings, version } = await scope.load(signal);
+    const now = settings.find((each) => each.name === name)?.value;
+    if (now !== setting.value) refuseAsChanged(`${name} was changed to "${now}" since the page loaded it.`);
+    return { expected_version: version };
+  };
   return (
     <Action
       title={`Change ${name}`}
       verb={guard.confirm ? "Save anyway" : "Save"}
       request={scope.update(changes)}
       {...guard}
+      conditions={ifUnchanged}
       words={["config", isReset ? ["unset", scope.name, name] : ["set", scope.name, `${name}=${value}`]]}
       done={() => (isReset ? `Reset ${name}.` : `Changed ${name}.`)}
     >
@@ -117,16 +132,15 @@ function Value(setting: Setting) {
 const OWN = "Set here";
 const OTHERS = "Others";
 
-interface SettingsProps<T> extends Scope {
-  from: Polled<T>;
-  settings: (answer: T) => Setting[] | undefined;
+interface SettingsProps extends Scope {
   canChange: boolean;
   /** For a long list: the names under each heading. Other settings are shown only on request. */
   parts?: Record<string, RegExp>;
 }
 
 /** The settings of a topic, group, broker or the cluster. Those that are set in this scope come first. */
-export function Settings<T>({ from, settings, canChange, parts, ...scope }: SettingsProps<T>) {
+export function Settings({ canChange, parts, ...scope }: SettingsProps) {
+  const from = usePoll(scope.load, scope.name, SELDOM);
   const matches = useFilter();
   const isOwn = (setting: Setting) => setting.origin === scope.origin;
   const showsAll = useParam("all") === "1";
@@ -134,8 +148,8 @@ export function Settings<T>({ from, settings, canChange, parts, ...scope }: Sett
   const headings = [OWN, ...Object.keys(parts ?? {}), OTHERS];
   const partOf = (setting: Setting) =>
     isOwn(setting) ? OWN : (headings.find((heading) => parts?.[heading]?.test(setting.name)) ?? OTHERS);
-  const rows = (answer: T) =>
-    (settings(answer) ?? [])
+  const rows = ({ settings }: Described) =>
+    settings
       .filter((setting) => matches(setting.name) && !(hidesOthers && partOf(setting) === OTHERS))
       .sort((a, b) => headings.indexOf(partOf(a)) - headings.indexOf(partOf(b)));
   return (

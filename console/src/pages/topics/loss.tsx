@@ -2,7 +2,7 @@
 import type { PreviewDeletionResponse, TopicDeletionPreview } from "catamaran/v1";
 import type { ApiError } from "../../api/client";
 import type { Polled } from "../../api/poll";
-import { bytes, count, plural, sum } from "../../lib/format";
+import { atLeast, bytes, count, plural, sum } from "../../lib/format";
 import { Badge } from "../../ui/layout";
 import { Failures } from "../../ui/marks";
 import { Loading, Notice } from "../../ui/states";
@@ -49,7 +49,8 @@ function Amount({ topics }: { topics: TopicDeletionPreview[] }) {
   const isUpperLimit = topics.some(({ is_upper_limit }) => is_upper_limit);
   const none = omissions.length > 0 ? "This might delete records" : "This deletes no records now";
   const amount = `${count(total("records"))} of ${plural(total("total_records"), "record")}`;
-  const title = `This deletes ${isUpperLimit ? "up to " : ""}${amount}, about ${bytes(total("bytes"))}`;
+  const limited = isUpperLimit ? `up to ${amount}` : atLeast(omissions.length > 0, amount);
+  const title = `This deletes ${limited}, about ${bytes(total("bytes"))}`;
   return (
     <Notice tone={total("records") > 0 ? "bad" : "warning"} title={total("records") > 0 ? title : none}>
       {total("bucket_records") > 0 && (

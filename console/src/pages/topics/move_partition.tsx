@@ -122,7 +122,7 @@ export function MoveButton(props: Props) {
       <CancelMove {...props} />
     </DialogButton>
   ) : (
-    <DialogButton key="move" kind="quiet" text="Move" label={`Move ${title}`}>
+    <DialogButton key="move" kind="quiet" text="Move" label={`Move ${title}`} followsPage>
       <MovePartition {...props} />
     </DialogButton>
   );

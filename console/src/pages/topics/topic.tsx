@@ -63,7 +63,7 @@ const Actions = ({ topic, rights, subjects, isMirrored, table }: ActionsProps) =
       </DialogButton>
     )}
     {takesRecords(isMirrored, table) && rights.canChange("WRITE") && (
-      <DialogButton kind="primary" icon="plus" text="Produce">
+      <DialogButton kind="primary" icon="plus" text="Produce" followsPage>
         <Produce topic={topic} subjects={subjects} />
       </DialogButton>
     )}
@@ -136,7 +136,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
           Partitions: <Partitions topic={topic} tier={tier} />,
           Readers: <Readers topic={name} />,
           Settings: allowed.canSee("DESCRIBE_CONFIGS") && (
-            <TopicSettings key={topic.topic_id} name={name} canChange={allowed.canChange("ALTER_CONFIGS")} />
+            <TopicSettings key={topic.topic_id} topic={topic} canChange={allowed.canChange("ALTER_CONFIGS")} />
           ),
         }}
       />

@@ -1,10 +1,10 @@
 import type { TransactionSummary } from "catamaran/v1";
-import { rpc } from "../../api/client";
+import { call, rpc } from "../../api/client";
 import { useCall } from "../../api/poll";
 import { useRights } from "../../api/rights";
 import { count, duration, enumWords } from "../../lib/format";
 import { link, setParams, useParam } from "../../lib/route";
-import { Action } from "../../ui/action";
+import { Action, refuseAsChanged } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Checkbox, Filter, useFilter } from "../../ui/form";
 import { Badge, Card, Facts, Page } from "../../ui/layout";
@@ -74,11 +74,32 @@ export function TransactionsPage() {
   );
 }
 
-const Abort = ({ id }: { id: string }) => (
+/** By so much, two measurements of one transaction's age can disagree with the browser's clock. */
+const AGE_TOLERANCE_MS = 50;
+
+interface Seen {
+  transaction: TransactionSummary;
+  /** When the page got `transaction`. */
+  time: number;
+}
+
+/** Transactions have no numbers, and a producer can keep its epoch. But its next transaction is younger. */
+async function isStillOpen({ transaction: { id, producer, age_ms }, time }: Seen, signal: AbortSignal) {
+  const leastAge = Number(age_ms) + (Date.now() - time) - AGE_TOLERANCE_MS;
+  const now = (await call("TransactionService/DescribeTransaction", { id }, signal)).transaction;
+  if (!now || !isOpen(now)) refuseAsChanged("The transaction has ended.");
+  if (JSON.stringify(now.producer) !== JSON.stringify(producer) || Number(now.age_ms) < leastAge) {
+    refuseAsChanged("The transaction has ended, and another one is open now.");
+  }
+  return true;
+}
+
+const Abort = ({ id, seen }: { id: string; seen: Seen }) => (
   <Action
     title={`Abort the transaction of ${id}`}
     verb="Abort transaction"
     request={rpc("TransactionService/AbortTransaction", { id })}
+    check={(signal) => isStillOpen(seen, signal)}
     words={["transaction", "abort", id]}
     done={() => `Aborted the transaction of ${id}.`}
     isDangerous
@@ -108,7 +129,7 @@ export function TransactionPage({ id }: { id: string }) {
   const current = answer.data?.transaction;
   const action = current && rights?.canChange("WRITE") && (
     <DialogButton text={isOpen(current) ? "Abort" : "Delete"}>
-      {isOpen(current) ? <Abort id={id} /> : <Delete id={id} />}
+      {isOpen(current) ? <Abort id={id} seen={{ transaction: current, time: answer.time ?? 0 }} /> : <Delete id={id} />}
     </DialogButton>
   );
   return (
