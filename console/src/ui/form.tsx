@@ -27,17 +27,32 @@ export const submitting = (action: () => void) => (event: Event) => {
 interface Labeled {
   label: string;
   hint?: string;
+  /** Why the value can't be used. It replaces the hint, and keeps the form from being submitted. */
+  problem?: string;
 }
 
-type Ids = { id: string; "aria-describedby"?: string };
+type Ids = {
+  id: string;
+  "aria-describedby"?: string;
+  ref: (control: { setCustomValidity(text: string): void } | null) => void;
+};
 
-function Field({ label, hint, children }: Labeled & { children: (ids: Ids) => ComponentChildren }) {
+function Field({ label, hint, problem, children }: Labeled & { children: (ids: Ids) => ComponentChildren }) {
   const id = useId();
+  const note = problem ?? hint;
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      {children({ id, "aria-describedby": hint && `${id}-hint` })}
-      {hint && <small id={`${id}-hint`}>{hint}</small>}
+      {children({
+        id,
+        "aria-describedby": note && `${id}-hint`,
+        ref: (control) => control?.setCustomValidity(problem ?? ""),
+      })}
+      {note && (
+        <small id={`${id}-hint`} class={problem && "marked bad"}>
+          {note}
+        </small>
+      )}
     </div>
   );
 }
@@ -52,8 +67,8 @@ interface InputProps extends Labeled, Bound<string> {
   autocomplete?: "username" | "current-password" | "new-password";
 }
 
-export const Input = ({ label, hint, onChange, type, ...attributes }: InputProps) => (
-  <Field label={label} hint={hint}>
+export const Input = ({ label, hint, problem, onChange, type, ...attributes }: InputProps) => (
+  <Field label={label} hint={hint} problem={problem}>
     {(ids) => (
       <input
         {...ids}
@@ -69,8 +84,15 @@ export const Input = ({ label, hint, onChange, type, ...attributes }: InputProps
   </Field>
 );
 
-export const TextArea = ({ label, hint, value, onChange, rows }: Labeled & Bound<string> & { rows: number }) => (
-  <Field label={label} hint={hint}>
+export const TextArea = ({
+  label,
+  hint,
+  problem,
+  value,
+  onChange,
+  rows,
+}: Labeled & Bound<string> & { rows: number }) => (
+  <Field label={label} hint={hint} problem={problem}>
     {(ids) => (
       <textarea
         {...ids}

@@ -1,13 +1,15 @@
 // Changes of a `write` table. Each is on condition of what the user saw when its dialog opened.
+
 import type { KeyChange, TableEntry, Topic } from "catamaran/v1";
 import { useState } from "preact/hooks";
 import { rpc } from "../../api/client";
 import { fromBase64, HEX_PATTERN, hexToBase64, toBase64, toHex } from "../../lib/hex";
 import { flag } from "../../lib/shell";
 import { Action } from "../../ui/action";
-import { Input, Select, TextArea, useForm } from "../../ui/form";
+import { Input, TextArea, useForm } from "../../ui/form";
 import { Facts } from "../../ui/layout";
 import { Notice } from "../../ui/states";
+import { EncodingSelect } from "../records/encoding";
 import { Inline } from "../records/payload";
 import { editableText, payloadOf, tableWords, textToBase64 } from "./key_text";
 
@@ -80,7 +82,7 @@ export function PutKey({ topic, seen }: { topic: Topic; seen?: TableEntry }) {
             hint="Nothing is stored if the key exists."
             {...bind("key")}
           />
-          <Select label="Key as" options={ENCODINGS} {...bind("keyAs")} />
+          <EncodingSelect content={bind("key")} label="Key as" options={ENCODINGS} {...bind("keyAs")} />
         </div>
       )}
       <div class="fields uneven">
@@ -89,7 +91,7 @@ export function PutKey({ topic, seen }: { topic: Topic; seen?: TableEntry }) {
         ) : (
           <TextArea label="Value" rows={5} {...bind("value")} />
         )}
-        <Select label="Value as" options={ENCODINGS} {...bind("valueAs")} />
+        <EncodingSelect content={bind("value")} label="Value as" options={ENCODINGS} {...bind("valueAs")} />
       </div>
       <Input
         label="Lifetime in seconds"

@@ -3,15 +3,17 @@ import { useCall } from "../../api/poll";
 import { useRights } from "../../api/rights";
 import { link } from "../../lib/route";
 import { flag } from "../../lib/shell";
-import { withoutUnit } from "../../lib/units";
+import { unitProblem, withoutUnit } from "../../lib/units";
 import { Action } from "../../ui/action";
 import { Checkbox, Input, Select, useForm } from "../../ui/form";
 import { Notice } from "../../ui/states";
 import { retentionIn, useDescribed } from "../topics/retention";
 
 const STARTS = { "": "Oldest record", latest: "New records" };
-/** With a unit: an expiry of "30" would end each job after 30 ms. */
-const TIME_PATTERN = " *[0-9.]+ ?(ms|s|m|h|d) *";
+
+/** It needs a unit: an expiry of "30" would end each job after 30 ms. */
+const timeProblem = (text: string) =>
+  /^[\d.]+$/.test(text.trim()) ? "Add a unit, such as s, min, h or d." : unitProblem("share.delay.ms", text);
 
 /** A limit that somebody has set wins over unfinished jobs. */
 function RetentionWarning({ name }: { name: string }) {
@@ -71,7 +73,7 @@ export function CreateQueue() {
         ["queue", "create", name || "NAME"],
         (topics.length > 0 ? topics : ["TOPIC"]).map((topic) => ["--topic", topic]),
         flag("--attempts", attempts),
-        flag("--lock", /^\d+$/.test(form.lock.trim()) ? `${lock}ms` : form.lock.replaceAll(" ", "")),
+        flag("--lock", /^\d+$/.test(lock) ? `${lock}ms` : lock),
         flag("--from", from),
         isOrdered && "--order-by-key",
         jobSettings.map((setting) => ["--config", setting.join("=")]),
@@ -90,20 +92,26 @@ export function CreateQueue() {
       ))}
       <div class="fields">
         <Input label="Attempts" type="number" min={1} placeholder="Default" {...bind("attempts")} />
-        <Input label="Lock duration" placeholder="Default" hint="Such as 30s or 5m." {...bind("lock")} />
+        <Input
+          label="Lock duration"
+          placeholder="Default"
+          hint="Such as 30s or 5m."
+          problem={unitProblem("share.record.lock.duration.ms", form.lock)}
+          {...bind("lock")}
+        />
         <Select label="Start at" options={STARTS} {...bind("from")} />
       </div>
       <div class="fields">
         <Input
           label="Delay"
-          pattern={TIME_PATTERN}
+          problem={timeProblem(form.delay)}
           placeholder="None"
           hint="Of each record, such as 30m."
           {...bind("delay")}
         />
         <Input
           label="Expiry"
-          pattern={TIME_PATTERN}
+          problem={timeProblem(form.expiry)}
           placeholder="Never"
           hint="After a record is due, such as 1d."
           {...bind("expiry")}

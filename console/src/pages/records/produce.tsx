@@ -5,14 +5,17 @@ import { flag } from "../../lib/shell";
 import { Action } from "../../ui/action";
 import { Button } from "../../ui/button";
 import { Command } from "../../ui/command";
-import { type Bound, Input, Select, TextArea, useForm } from "../../ui/form";
+import { type Bound, Input, TextArea, useForm } from "../../ui/form";
 import { sampleOf } from "../schemas/sample";
 import { SchemaText, useSchema } from "../schemas/schema";
 import type { TopicSubjects } from "../schemas/topic_subjects";
+import { EncodingSelect } from "./encoding";
 
 const ENCODINGS = { text: "Text or JSON", schema: "With a schema", hex: "Hex", null: "Null" };
 /** An empty input means "no key", so the empty key is a choice of its own. */
 const KEY_ENCODINGS = { text: "Text", schema: "With a schema", hex: "Hex", empty: "Empty key" };
+const TIME_HEADERS = ["catamaran.deliver-at", "catamaran.expire-at"];
+const JOB_TIME = /^(\d+|\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d))$/i;
 const EXAMPLE = { key: "first", value: "Hello, Catamaran" };
 
 function parseHeaders(text: string): Header[] {
@@ -20,9 +23,19 @@ function parseHeaders(text: string): Header[] {
     .split("\n")
     .filter((line) => line.trim())
     .map((line) => {
-      const [, key = line, value = null] = /^(.*?)(?:=|: )(.*)$/.exec(line) ?? [];
-      return { key, value };
+      // In "name = value", the spaces belong to the sign. In "name= value", the value begins with a space.
+      const [, key = line, value = null] = /^(.*?)(?: += *|=|: )(.*)$/.exec(line) ?? [];
+      return { key: key.trim(), value: TIME_HEADERS.includes(key.trim()) ? (value?.trim() ?? null) : value };
     });
+}
+
+/** A queue takes a job with an invalid time for dead. */
+function timeProblem(headers: Header[]): string | undefined {
+  const wrong = headers.find(({ key, value }) => TIME_HEADERS.includes(key) && !JOB_TIME.test(value ?? ""));
+  return (
+    wrong &&
+    `"${wrong.value ?? ""}" isn't a valid time: use one with a zone, such as 2030-05-17T09:00:00Z, or milliseconds since 1970.`
+  );
 }
 
 /** Flags say it most clearly, but only JSON can say everything. */
@@ -124,7 +137,7 @@ export function Produce({ topic, subjects }: { topic: Topic; subjects: TopicSubj
       <div class="fields uneven">
         {(keyAs === "text" || keyAs === "schema") && <Input label="Key" placeholder="No key" {...bind("key")} />}
         {keyAs === "hex" && <HexInput label="Key" {...bind("key")} />}
-        <Select label="Key as" options={KEY_ENCODINGS} {...bind("keyAs")} value={keyAs} />
+        <EncodingSelect content={bind("key")} label="Key as" options={KEY_ENCODINGS} {...bind("keyAs")} value={keyAs} />
       </div>
       {keyAs === "schema" && (
         <SchemaInputs
@@ -138,7 +151,13 @@ export function Produce({ topic, subjects }: { topic: Topic; subjects: TopicSubj
       <div class="fields uneven">
         {(valueAs === "text" || valueAs === "schema") && <TextArea label="Value" rows={5} {...bind("value")} />}
         {valueAs === "hex" && <HexInput label="Value" {...bind("value")} />}
-        <Select label="Value as" options={ENCODINGS} {...bind("valueAs")} value={valueAs} />
+        <EncodingSelect
+          content={bind("value")}
+          label="Value as"
+          options={ENCODINGS}
+          {...bind("valueAs")}
+          value={valueAs}
+        />
       </div>
       {valueAs === "schema" && (
         <SchemaInputs
@@ -154,6 +173,7 @@ export function Produce({ topic, subjects }: { topic: Topic; subjects: TopicSubj
           label="Headers"
           rows={2}
           hint="One name=value per line. To schedule a job, set catamaran.deliver-at to an RFC 3339 time."
+          problem={timeProblem(headers)}
           {...bind("headers")}
         />
         <Input

@@ -7,7 +7,7 @@ import { Input, Select } from "../../ui/form";
 import { Card } from "../../ui/layout";
 import { Notice } from "../../ui/states";
 import { Verdict } from "../../ui/verdict";
-import { aclFlags, OPERATIONS, RESOURCES } from "./acl_words";
+import { aclFlags, OPERATIONS, principalOf, RESOURCES } from "./acl_words";
 import { AclTable } from "./acls";
 
 /** Explains why a user can do something, or why not. */
@@ -23,19 +23,19 @@ export function AccessCheck() {
   const name = bind<string>("name", "");
   const isCluster = resource.value === "ACL_RESOURCE_CLUSTER";
   const question = {
-    principal: user.value && `User:${user.value.replace(/^User:/, "")}`,
+    principal: user.value && principalOf(user.value),
     operation: operation.value,
     resource: resource.value,
     name: isCluster ? "" : name.value,
   };
-  const isComplete = (isCluster || question.name !== "") && question.principal !== "User:";
+  const isComplete = (isCluster || question.name !== "") && !/^(User|Group):$/.test(question.principal);
   const answer = useCall("SecurityService/CheckAccess", isComplete && question, SELDOM);
 
   return (
     <Card>
       <div class="stack">
         <div class="fields">
-          <Input label="User" placeholder="You" {...user} />
+          <Input label="User" placeholder="You" hint="A user's name, or Group:NAME." {...user} />
           <Select label="Operation" options={OPERATIONS} {...operation} />
           <Select label="Resource" options={RESOURCES} {...resource} />
           {!isCluster && <Input label="Name" {...name} />}

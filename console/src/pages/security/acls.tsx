@@ -3,6 +3,7 @@ import { rpc } from "../../api/client";
 import { SELDOM, useCall } from "../../api/poll";
 import { useClusterRights } from "../../api/rights";
 import { plural } from "../../lib/format";
+import { linkWith, useParam } from "../../lib/route";
 import { Action } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Filter, Input, Select, useFilter, useForm } from "../../ui/form";
@@ -151,6 +152,7 @@ export const AclTable = ({ acls, canChange = false }: { acls: Acl[]; canChange?:
 
 export function Acls({ canChange }: { canChange: boolean }) {
   const matches = useFilter();
+  const only = useParam("principal");
   return (
     <Card>
       <div class="toolbar">
@@ -161,9 +163,17 @@ export function Acls({ canChange }: { canChange: boolean }) {
           </DialogButton>
         )}
       </div>
+      {only && (
+        <Notice tone="info">
+          <p>
+            These are the ACLs that name <code>{only}</code>. Those of its groups and of <code>User:*</code> also apply.{" "}
+            <a href={linkWith({ principal: "", page: "" })}>Show all ACLs</a>
+          </p>
+        </Notice>
+      )}
       <Loaded from={useCall("SecurityService/ListAcls", {}, SELDOM)}>
         {({ acls }) => {
-          const shown = acls.filter(({ principal, name }) => matches(principal, name));
+          const shown = acls.filter(({ principal, name }) => (!only || principal === only) && matches(principal, name));
           return shown.length > 0 ? (
             <>
               <FalsePrefixes acls={shown.filter(looksLikePrefix)} />

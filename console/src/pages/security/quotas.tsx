@@ -3,7 +3,7 @@ import { rpc } from "../../api/client";
 import { SELDOM, useCall } from "../../api/poll";
 import { byteRate, type Quantity, rate } from "../../lib/format";
 import { flag } from "../../lib/shell";
-import { withoutUnit } from "../../lib/units";
+import { unitProblem, withoutUnit } from "../../lib/units";
 import { Action } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Filter, Input, Select, useFilter, useForm } from "../../ui/form";
@@ -11,13 +11,18 @@ import { Card } from "../../ui/layout";
 import { Empty, Loaded } from "../../ui/states";
 import { type Column, PagedTable } from "../../ui/table";
 
-const percent = (value: Quantity) => (value === undefined ? rate(value) : `${value}%`);
+/** With all digits, as the form takes it. */
+const exactly = (unit: string) => (value: Quantity) => (value === undefined ? rate(value) : `${value}${unit}`);
 
 const LIMITS = {
   producer_byte_rate: { title: "Produce", format: byteRate, hint: "Bytes per second, such as 1MiB." },
   consumer_byte_rate: { title: "Consume", format: byteRate, hint: "Bytes per second, such as 1MiB." },
-  request_percentage: { title: "Request time", format: percent, hint: "Percent of one thread's time." },
-  controller_mutation_rate: { title: "Partition changes", format: rate, hint: "Created or deleted per second." },
+  request_percentage: { title: "Request time", format: exactly("%"), hint: "Percent of one thread's time." },
+  controller_mutation_rate: {
+    title: "Partition changes",
+    format: exactly("/s"),
+    hint: "Created or deleted per second.",
+  },
 };
 const TITLES = Object.fromEntries(Object.entries(LIMITS).map(([name, { title }]) => [name, title]));
 
@@ -55,7 +60,7 @@ function SetLimit({ quota }: { quota?: Quota }) {
       </div>
       <div class="fields">
         <Select label="Limit" options={TITLES} {...bind("limit")} />
-        <Input label="Value" required hint={LIMITS[limit].hint} {...bind("text")} />
+        <Input label="Value" required hint={LIMITS[limit].hint} problem={unitProblem(limit, text)} {...bind("text")} />
       </div>
     </Action>
   );

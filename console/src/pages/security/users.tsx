@@ -114,7 +114,7 @@ export function Users({ canChange }: { canChange: boolean }) {
             columns={[
               {
                 title: "User",
-                cell: ({ name }) => <a href={link(["security", "acls"], { q: `User:${name}` })}>{name}</a>,
+                cell: ({ name }) => <a href={link(["security", "acls"], { principal: `User:${name}` })}>{name}</a>,
               },
               { title: "Groups", cell: ({ groups }) => groups.join(", ") },
               {

@@ -2,7 +2,7 @@ import type { ConfigEntry, ConfigOrigin } from "catamaran/v1";
 import type { Post } from "../../api/client";
 import { SELDOM, usePoll } from "../../api/poll";
 import { setParams, useParam } from "../../lib/route";
-import { NO_LIMIT, noLimitOf, unitOf, withoutUnit, withUnit } from "../../lib/units";
+import { NO_LIMIT, noLimitOf, unitOf, unitProblem, withoutUnit, withUnit } from "../../lib/units";
 import { Action, refuseAsChanged } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Checkbox, Filter, Input, Select, useFilter, useForm } from "../../ui/form";
@@ -101,7 +101,9 @@ function ChangeSetting({ scope, setting }: { scope: Scope; setting: Setting }) {
     >
       {setting.description && <p class="muted">{setting.description}</p>}
       {!isReset && choices && <Select<string> label="Value" options={choices} {...bind("text")} />}
-      {!isReset && !choices && <Input label="Value" hint={hint || undefined} {...bind("text")} />}
+      {!isReset && !choices && (
+        <Input label="Value" hint={hint || undefined} problem={unitProblem(name, text)} {...bind("text")} />
+      )}
       {setting.origin === scope.origin && <Checkbox label="Reset to the default" {...bind("isReset")} />}
       {warning}
     </Action>

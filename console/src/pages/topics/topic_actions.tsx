@@ -4,7 +4,7 @@ import { useClusterRights, useRights } from "../../api/rights";
 import { duration, plural } from "../../lib/format";
 import { link } from "../../lib/route";
 import { flag } from "../../lib/shell";
-import { withoutUnit } from "../../lib/units";
+import { unitProblem, withoutUnit } from "../../lib/units";
 import { Action } from "../../ui/action";
 import { Input, Select, useForm } from "../../ui/form";
 import { Notice } from "../../ui/states";
@@ -77,6 +77,7 @@ export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
           label="Retention"
           placeholder="Default"
           hint="Such as 12h or 30d. Or: no limit."
+          problem={unitProblem("retention.ms", form.retention)}
           {...bind("retention")}
         />
         <Select label="Cleanup" options={CLEANUP_POLICIES} {...bind("cleanup")} />
