@@ -1,9 +1,10 @@
 import { useEffect, useRef } from "preact/hooks";
 import { ClusterRights, NO_RIGHTS, useClusterRights, useRights } from "../api/rights";
-import { link, useRoute } from "../lib/route";
+import { useRoute } from "../lib/route";
 import { QuorumCard } from "../pages/overview/quorum";
 import { Page } from "../ui/layout";
-import { Empty, Loaded, NotAllowed } from "../ui/states";
+import { Loaded, NotAllowed } from "../ui/states";
+import { NotFound } from "./not_found";
 import { SECTIONS } from "./sections";
 import { Sidebar } from "./sidebar";
 
@@ -11,15 +12,7 @@ function CurrentPage() {
   const [name = "overview", entry, view] = useRoute().path;
   const rights = useClusterRights();
   const section = SECTIONS.find((each) => each.name === name);
-  if (!section) {
-    return (
-      <Page title="Not found">
-        <Empty icon="search" title="There is no such page">
-          <a href={link([])}>Go to the overview</a>
-        </Empty>
-      </Page>
-    );
-  }
+  if (!section) return <NotFound />;
   if (section.needs && !rights.canSee(section.needs)) {
     return (
       <Page title={section.title}>

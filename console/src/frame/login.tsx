@@ -17,10 +17,14 @@ interface LoginProps {
 export function Login({ reason, onSkip }: LoginProps) {
   const session = useSession();
   const [{ user, password }, bind] = useForm({ user: "", password: "" });
-  const { isRunning, error, attempt } = useAttempt();
+  const { isRunning, error, attempt, forgetError } = useAttempt();
   return (
     <main class="login">
-      <form class="card stack" onSubmit={submitting(() => attempt(() => logIn(user, password).then(refreshAll)))}>
+      <form
+        class="card stack"
+        onSubmit={submitting(() => attempt(() => logIn(user, password).then(refreshAll)))}
+        onInput={forgetError}
+      >
         <Logo />
         <h1>Log in to Catamaran</h1>
         {error ? <Failure error={error} /> : reason && <Notice tone="warning">{reason.message}</Notice>}

@@ -1,4 +1,5 @@
 // The sections of the console. The first segment of the path is the section's name.
+
 import type { ComponentChildren } from "preact";
 import type { Rights } from "../api/rights";
 import { BrokerPage } from "../pages/brokers/broker";
@@ -18,6 +19,7 @@ import { TopicPage } from "../pages/topics/topic";
 import { TopicsPage } from "../pages/topics/topics";
 import { TransactionPage, TransactionsPage } from "../pages/transactions/transactions";
 import type { IconName } from "../ui/icon";
+import { NotFound } from "./not_found";
 
 export interface Section {
   name: IconName;
@@ -65,7 +67,10 @@ export const SECTIONS: Section[] = [
     name: "brokers",
     title: "Brokers",
     needs: "DESCRIBE",
-    page: (id, view) => (id ? <BrokerPage key={id} id={Number(id)} view={view} /> : <BrokersPage />),
+    page: (id, view) => {
+      if (!id) return <BrokersPage />;
+      return /^\d{1,10}$/.test(id) ? <BrokerPage key={id} id={Number(id)} view={view} /> : <NotFound />;
+    },
   },
   { name: "security", title: "Security", needs: "DESCRIBE", page: (view) => <SecurityPage view={view} /> },
   { name: "settings", title: "Settings", needs: "DESCRIBE_CONFIGS", page: () => <ClusterSettingsPage /> },

@@ -56,3 +56,13 @@ export function setParams(changes: Params): void {
   history.replaceState(null, "", linkWith(changes));
   route.value = readRoute();
 }
+
+/** The properties of a link that changes parameters like setParams. It can still be opened in another tab. */
+export const linkInPlace = (changes: Params) => ({
+  href: linkWith(changes),
+  onClick: (event: MouseEvent) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    setParams(changes);
+  },
+});

@@ -21,7 +21,8 @@ export function useAttempt() {
       (thrown) => setState({ error: ApiError.of(thrown) }),
     );
   };
-  return { ...state, attempt };
+  const forgetError = () => setState((before) => (before.error ? {} : before));
+  return { ...state, attempt, forgetError };
 }
 
 /** For the `check` or `conditions` of an Action, if the target is no longer what the dialog shows. Refreshes the page. */
@@ -67,7 +68,7 @@ export function Action<T>(props: ActionProps<T>) {
   const { request, confirm, isDangerous = confirm !== undefined } = props;
   const close = useClose();
   const [typed, setTyped] = useState("");
-  const { isRunning, error, attempt } = useAttempt();
+  const { isRunning, error, attempt, forgetError } = useAttempt();
   const isReady = !isRunning && !props.isBlocked && (confirm === undefined || typed === confirm);
 
   const [closing] = useState(() => new AbortController());
@@ -89,7 +90,7 @@ export function Action<T>(props: ActionProps<T>) {
   };
   return (
     <Dialog title={props.title} style={props.isWide ? "wide" : undefined}>
-      <form onSubmit={submitting(() => isReady && attempt(submit))}>
+      <form onSubmit={submitting(() => isReady && attempt(submit))} onInput={forgetError}>
         <div class="stack">
           {props.children}
           {confirm !== undefined && <Input label={`Type ${confirm} to confirm`} value={typed} onChange={setTyped} />}

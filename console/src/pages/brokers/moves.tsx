@@ -1,7 +1,7 @@
 import type { GetActivityResponse, Partition } from "catamaran/v1";
 import { useRef } from "preact/hooks";
 import { useCall } from "../../api/poll";
-import { bytes, plural } from "../../lib/format";
+import { bytes, plural, type Quantity } from "../../lib/format";
 import { Card } from "../../ui/layout";
 import { PagedTable } from "../../ui/table";
 import { TopicLink } from "../links";
@@ -15,6 +15,18 @@ export function Countdown({ label, remaining }: { label: string; remaining: numb
   return <progress aria-label={label} max={highest.current} value={highest.current - remaining} />;
 }
 
+/** How far the slowest of a move's replicas is. */
+export function Copied({ partition, sizeOn }: { partition: Partition; sizeOn: (broker: number) => Quantity }) {
+  const all = Number(sizeOn(partition.leader) ?? 0);
+  const copied = Math.min(...partition.target_replicas.map((id) => Number(sizeOn(id) ?? 0)));
+  return (
+    <div class="row">
+      <progress aria-label="Copied" max={all || 1} value={copied} />
+      {bytes(copied)} of {bytes(all)}
+    </div>
+  );
+}
+
 function MoveTable({ names }: { names: string[] }) {
   const topics = useCall("ClusterService/GetMetadata", { topics: names }).data?.topics ?? [];
   const replicas = useCall("ActivityService/GetActivity", { replicas_of: names, include_internal: true }).data
@@ -26,16 +38,9 @@ function MoveTable({ names }: { names: string[] }) {
     partitions.filter((each) => each.target_replicas.length > 0).map((each) => ({ ...each, topic: name })),
   );
 
-  const progress = ({ topic, partition, leader, target_replicas }: Partition & { topic: string }) => {
-    const sizeOn = (id: number) => Number(sizes.get(`${topic}-${partition}@${id}`) ?? 0);
-    const copied = Math.min(...target_replicas.map(sizeOn));
-    return (
-      <div class="row">
-        <progress aria-label="Copied" max={sizeOn(leader) || 1} value={copied} />
-        {bytes(copied)} of {bytes(sizeOn(leader))}
-      </div>
-    );
-  };
+  const progress = (move: Partition & { topic: string }) => (
+    <Copied partition={move} sizeOn={(id) => sizes.get(`${move.topic}-${move.partition}@${id}`)} />
+  );
   return (
     <PagedTable
       label="Moves"

@@ -2,7 +2,7 @@ import type { Topic } from "catamaran/v1";
 import { type KeyPage, keysPath, type ListedKey, listKeys } from "../../api/keys";
 import { readEvents } from "../../api/records";
 import { bytes, duration, plural, sum } from "../../lib/format";
-import { linkWith, navigate, setParams, useParam } from "../../lib/route";
+import { linkInPlace, linkWith, navigate, setParams, useParam } from "../../lib/route";
 import { flag } from "../../lib/shell";
 import { Button } from "../../ui/button";
 import { Command } from "../../ui/command";
@@ -91,7 +91,7 @@ function KeyTable({ pages, hasLeases, isSearch }: { pages: KeyPage[]; hasLeases:
         {
           title: "Key",
           cell: (row) => (
-            <a class="data clipped" href={linkWith({ key: `_${row.id}` })}>
+            <a class="data clipped" {...linkInPlace({ key: `_${row.id}` })}>
               <Inline of={keyOf(row)} />
             </a>
           ),
@@ -125,7 +125,7 @@ export function Keys({ topic, table, canWrite }: { topic: Topic; table: TableSet
     [topic.topic_id, prefix, token],
   );
   const next = listed.data?.at(-1)?.next_page_token;
-  const lookUp = () => navigate(linkWith({ key: `_${textToBase64(prefix)}` }));
+  const lookUp = () => setParams({ key: `_${textToBase64(prefix)}` });
   return (
     <Card>
       <form class="toolbar" onSubmit={submitting(lookUp)}>

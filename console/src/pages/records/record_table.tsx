@@ -1,7 +1,7 @@
 import { useMemo } from "preact/hooks";
 import type { StoredRecord } from "../../api/records";
 import { bytes, TIME_ZONE, timestamp } from "../../lib/format";
-import { linkWith, navigate } from "../../lib/route";
+import { setParams } from "../../lib/route";
 import { letterIn } from "../queues/dead_letter";
 import { decodedIn, Inline, keyOf, valueIn } from "./payload";
 import { idOf } from "./reader";
@@ -11,7 +11,7 @@ function Row({ record }: { record: StoredRecord }) {
   return useMemo(() => {
     const value = valueIn(record);
     const letter = letterIn(record);
-    const open = () => getSelection()?.isCollapsed !== false && navigate(linkWith({ record: idOf(record) }));
+    const open = () => getSelection()?.isCollapsed !== false && setParams({ record: idOf(record) });
     return (
       <tr onClick={open}>
         <td>

@@ -1,5 +1,6 @@
 import type { ConfigDescription, Topic } from "catamaran/v1";
 import { call, rpc } from "../../api/client";
+import { SELDOM, usePoll } from "../../api/poll";
 import { useClusterRights } from "../../api/rights";
 import { Page } from "../../ui/layout";
 import { Settings } from "./settings";
@@ -70,18 +71,41 @@ export const BrokerSettings = ({ id }: { id: number }) => (
   />
 );
 
-export const ClusterSettingsPage = () => (
-  <Page title="Cluster settings">
-    <Settings
-      name="cluster"
-      origin="CONFIG_ORIGIN_CLUSTER"
-      load={(signal) => call("ConfigService/GetClusterConfig", {}, signal).then(configIn)}
-      update={(changes) => rpc("ConfigService/UpdateClusterConfig", changes)}
-      question={(changes) => ({
-        set_cluster_configs: changes.set_configs,
-        remove_cluster_configs: changes.remove_configs,
-      })}
-      canChange={useClusterRights().canChange("ALTER_CONFIGS")}
-    />
-  </Page>
-);
+/** Each broker takes a call. */
+const OVERRIDING_BROKERS_MAX = 100;
+
+/** For each setting, the brokers that have their own value instead of the cluster's. */
+async function findOverrides(signal: AbortSignal): Promise<Map<string, string[]>> {
+  const overrides = new Map<string, string[]>();
+  const { brokers } = await call("BrokerService/ListBrokers", { page_size: OVERRIDING_BROKERS_MAX }, signal);
+  for (const { broker } of brokers) {
+    const { settings } = configIn(
+      await call("ConfigService/GetBrokerConfig", { broker_id: broker?.broker_id }, signal),
+    );
+    for (const { name, value } of settings.filter(({ origin }) => origin === "CONFIG_ORIGIN_BROKER_OVERRIDE")) {
+      overrides.set(name, [...(overrides.get(name) ?? []), `Broker ${broker?.broker_id} overrides it with ${value}.`]);
+    }
+  }
+  return overrides;
+}
+
+export function ClusterSettingsPage() {
+  const rights = useClusterRights();
+  const overrides = usePoll(rights.canSee("DESCRIBE") && findOverrides, "overrides", SELDOM).data;
+  return (
+    <Page title="Cluster settings">
+      <Settings
+        name="cluster"
+        origin="CONFIG_ORIGIN_CLUSTER"
+        load={(signal) => call("ConfigService/GetClusterConfig", {}, signal).then(configIn)}
+        noteOn={(name) => overrides?.get(name)?.join(" ")}
+        update={(changes) => rpc("ConfigService/UpdateClusterConfig", changes)}
+        question={(changes) => ({
+          set_cluster_configs: changes.set_configs,
+          remove_cluster_configs: changes.remove_configs,
+        })}
+        canChange={rights.canChange("ALTER_CONFIGS")}
+      />
+    </Page>
+  );
+}

@@ -7,7 +7,7 @@ import { Action, refuseAsChanged } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Checkbox, Filter, Input, Select, useFilter, useForm } from "../../ui/form";
 import { Badge, Card } from "../../ui/layout";
-import { Loaded } from "../../ui/states";
+import { Loaded, Notice } from "../../ui/states";
 import { Table } from "../../ui/table";
 import { type Question, useDeletionGuard } from "./deletion_guard";
 
@@ -100,6 +100,7 @@ function ChangeSetting({ scope, setting }: { scope: Scope; setting: Setting }) {
       done={() => (isReset ? `Reset ${name}.` : `Changed ${name}.`)}
     >
       {setting.description && <p class="muted">{setting.description}</p>}
+      {setting.note && <Notice tone="info">{setting.note}</Notice>}
       {!isReset && choices && <Select<string> label="Value" options={choices} {...bind("text")} />}
       {!isReset && !choices && (
         <Input label="Value" hint={hint || undefined} problem={unitProblem(name, text)} {...bind("text")} />
@@ -138,10 +139,12 @@ interface SettingsProps extends Scope {
   canChange: boolean;
   /** For a long list: the names under each heading. Other settings are shown only on request. */
   parts?: Record<string, RegExp>;
+  /** Adds to the broker's note on a setting. */
+  noteOn?: (name: string) => string | undefined;
 }
 
 /** The settings of a topic, group, broker or the cluster. Those that are set in this scope come first. */
-export function Settings({ canChange, parts, ...scope }: SettingsProps) {
+export function Settings({ canChange, parts, noteOn, ...scope }: SettingsProps) {
   const from = usePoll(scope.load, scope.name, SELDOM);
   const matches = useFilter();
   const isOwn = (setting: Setting) => setting.origin === scope.origin;
@@ -153,6 +156,7 @@ export function Settings({ canChange, parts, ...scope }: SettingsProps) {
   const rows = ({ settings }: Described) =>
     settings
       .filter((setting) => matches(setting.name) && !(hidesOthers && partOf(setting) === OTHERS))
+      .map((setting) => ({ ...setting, note: [setting.note, noteOn?.(setting.name)].join(" ").trim() }))
       .sort((a, b) => headings.indexOf(partOf(a)) - headings.indexOf(partOf(b)));
   return (
     <Card>

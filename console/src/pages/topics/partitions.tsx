@@ -6,6 +6,7 @@ import { link } from "../../lib/route";
 import { DialogButton } from "../../ui/dialog";
 import { Badge, Card } from "../../ui/layout";
 import { PagedTable } from "../../ui/table";
+import { Copied } from "../brokers/moves";
 import { VerifyTopic } from "../brokers/verify_replicas";
 import { MoveButton } from "./move_partition";
 import { TierBadge, tierColumns } from "./tier";
@@ -77,7 +78,17 @@ export function Partitions({ topic, tier }: { topic: Topic; tier?: TieredTopic }
             style: "minor",
             cell: ({ leader }) => (leader < 0 ? <Badge tone="bad">none</Badge> : `Broker ${leader}`),
           },
-          { title: "Replicas", cell: (partition) => <Replicas partition={partition} /> },
+          {
+            title: "Replicas",
+            cell: (each) => (
+              <>
+                <Replicas partition={each} />
+                {data && each.target_replicas.length > 0 && (
+                  <Copied partition={each} sizeOn={(id) => replicas.get(`${each.partition}@${id}`)?.size_bytes} />
+                )}
+              </>
+            ),
+          },
           { title: "Log start", style: "number minor", cell: (each) => count(reported(each, "log_start_offset")) },
           !!tier && {
             title: "Local start",

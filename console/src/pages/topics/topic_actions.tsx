@@ -19,6 +19,9 @@ const CLEANUP_POLICIES = {
   "compact,delete": "Both",
 };
 
+/** The cluster fills in the other settings that a table needs. */
+const TABLES = { "": "No table", read: "read: producers fill it", write: "write: with conditions and leases" };
+
 export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
   const [form, bind] = useForm({
     name: suggestion,
@@ -26,6 +29,7 @@ export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
     replicas: "",
     retention: "",
     cleanup: "" as keyof typeof CLEANUP_POLICIES,
+    table: "" as keyof typeof TABLES,
   });
   const { name, partitions, replicas } = form;
   const canCreateAny = useClusterRights().canChange("CREATE");
@@ -34,6 +38,7 @@ export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
   const settings = Object.entries({
     "retention.ms": withoutUnit("retention.ms", form.retention),
     "cleanup.policy": form.cleanup,
+    table: form.table,
   }).filter(([, value]) => value);
   const lacksUnit = /^\s*\d+\s*$/.test(form.retention) && Number(form.retention) < PLAIN_RETENTION_MS_MIN;
 
@@ -82,6 +87,12 @@ export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
         />
         <Select label="Cleanup" options={CLEANUP_POLICIES} {...bind("cleanup")} />
       </div>
+      <Select
+        label="Table"
+        options={TABLES}
+        hint="A table is a compacted topic whose keys can be looked up."
+        {...bind("table")}
+      />
       {lacksUnit && (
         <Notice tone="warning">
           Add a unit to the retention: ms, s, m, h or d. Without one, records would be deleted after{" "}
