@@ -9,7 +9,7 @@ import { Card, Facts, Figures, Page, Views } from "../../ui/layout";
 import { Empty, Loaded, Notice } from "../../ui/states";
 import { BrokerSettings } from "../settings/scopes";
 import { BrokerActions } from "./broker_actions";
-import { BrokerBadges, isFenced, lacksController, replicasOf } from "./broker_table";
+import { BrokerBadges, isFenced, replicasOf, useLacksController } from "./broker_table";
 import { Countdown, Moves } from "./moves";
 import { RestartCheck } from "./restart_check";
 
@@ -90,16 +90,13 @@ export function BrokerPage({ id, view }: { id: number; view?: string }) {
   const rights = useClusterRights();
   const list = useCall("BrokerService/ListBrokers", {});
   const activity = useCall("ActivityService/GetActivity", { include_internal: true }).data;
+  const lacksController = useLacksController();
   const description = list.data?.brokers.find(({ broker }) => broker?.broker_id === id);
   return (
     <Page
       title={`Broker ${id}`}
       parent="Brokers"
-      badges={
-        description && (
-          <Outdated when={list.isOld || lacksController(list.data?.brokers)}>{BrokerBadges(description)}</Outdated>
-        )
-      }
+      badges={description && <Outdated when={list.isOld || lacksController}>{BrokerBadges(description)}</Outdated>}
       actions={description && rights.canChange("ALTER") && <BrokerActions id={id} description={description} />}
     >
       <Loaded from={list}>

@@ -10,15 +10,23 @@ import { BrokerLink } from "../links";
 export const isFenced = ({ broker }: BrokerDescription) => broker?.state === "BROKER_STATE_FENCED";
 
 /** Only a controller fences brokers. Without one, a dead broker still counts as running. */
-export const lacksController = (brokers: BrokerDescription[] = []) => !brokers.some((each) => each.is_controller);
+export function useLacksController(): boolean {
+  const view = useCall("QuorumService/DescribeQuorum", { stale: true }).data?.quorum;
+  return !!view && !view.leader;
+}
 
-function Running({ isDraining }: { isDraining?: boolean }) {
+function Running({ broker, is_controller }: BrokerDescription) {
   if (useIsOld()) return <Badge>not known</Badge>;
-  return <Badge tone={isDraining ? "warning" : "good"}>{isDraining ? "draining" : "running"}</Badge>;
+  return (
+    <>
+      <Badge tone={broker?.draining ? "warning" : "good"}>{broker?.draining ? "draining" : "running"}</Badge>
+      {is_controller && <Badge tone="info">controller</Badge>}
+    </>
+  );
 }
 
 export function BrokerBadges(description: BrokerDescription) {
-  const { broker, is_controller } = description;
+  const { broker } = description;
   return (
     <span class="row tight">
       {isFenced(description) ? (
@@ -26,10 +34,9 @@ export function BrokerBadges(description: BrokerDescription) {
           {broker?.stopped_cleanly ? "stopped" : "fenced"}
         </Badge>
       ) : (
-        <Running isDraining={broker?.draining} />
+        <Running {...description} />
       )}
       {broker?.decommissioning && <Badge tone="warning">decommissioning</Badge>}
-      {is_controller && <Badge tone="info">controller</Badge>}
     </span>
   );
 }
@@ -40,13 +47,14 @@ export function replicasOf({ replica_count, in_sync_replica_count }: BrokerDescr
 }
 
 export function BrokerTable({ activity, isShort }: { activity?: GetActivityResponse; isShort?: boolean }) {
+  const lacksController = useLacksController();
   const idOf = ({ broker }: BrokerDescription) => broker?.broker_id ?? -1;
   const loadOf = (description: BrokerDescription) =>
     activity?.brokers.find((each) => each.broker_id === idOf(description));
   return (
     <Loaded from={useCall("BrokerService/ListBrokers", {})}>
       {({ brokers }) => (
-        <Outdated when={lacksController(brokers)}>
+        <Outdated when={lacksController}>
           <Table
             label="Brokers"
             rows={brokers}
