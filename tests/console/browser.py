@@ -135,7 +135,24 @@ class Tab:
         self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": theme}])
         self.wait_for(theme, lambda: self.evaluate("document.documentElement.style.colorScheme") == theme)
 
+    def hold_requests(self, pattern: str) -> None:
+        """From now on, a request whose path matches the pattern waits, as if the broker hung."""
+        self.evaluate(f"user.hold({json.dumps(pattern)})")
+
+    def release_requests(self) -> None:
+        self.evaluate("user.release()")
+
+    def change_answers(self, statement: str) -> None:
+        """Runs the JavaScript on each later `answer`. For states in which a test can't hold a broker."""
+        self.evaluate(f"user.changeAnswers((answer) => {{ {statement} }})")
+
     # ---- looking ----
+
+    def value(self, label: str) -> str:
+        return str(self.evaluate(f"user.control({json.dumps(label)}).value"))
+
+    def dialog_text(self) -> str:
+        return str(self.evaluate("user.scope().innerText"))
 
     def text(self) -> str:
         return str(self.evaluate("document.body?.innerText"))

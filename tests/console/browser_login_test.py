@@ -261,7 +261,11 @@ class Logins(unittest.TestCase):
         self.log_in(tab, "bob", "battery staple")
         tab.see("one of the cars")
         self.assertEqual(tab.place(), place)
+        tab.hold_requests("logout")  # as without a quorum
         tab.click("Log out")
+        tab.see("Logging out")
+        self.assertNotIn("one of the cars", tab.text())
+        tab.release_requests()
         tab.see("Log in to Catamaran")
         self.assertEqual(tab.evaluate("fetch('api/session').then((answer) => answer.json())")["principal"], "")
 

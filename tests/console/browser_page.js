@@ -48,6 +48,23 @@ window.user = {
     return [...rows].map((row) => [...row.cells].map((cell) => cell.innerText.trim()));
   },
 
+  hold(pattern) {
+    const send = window.fetch;
+    const released = new Promise((resolve) => {
+      this.release = resolve;
+    });
+    window.fetch = (path, init) => (path.match(pattern) ? released.then(() => send(path, init)) : send(path, init));
+  },
+
+  changeAnswers(change) {
+    const json = Response.prototype.json;
+    Response.prototype.json = async function () {
+      const answer = await json.call(this);
+      change(answer);
+      return answer;
+    };
+  },
+
   /** A headless browser has no tabs to switch between. */
   hide(isHidden) {
     Object.defineProperty(document, "hidden", { value: isHidden, configurable: true });

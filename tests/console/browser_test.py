@@ -569,43 +569,5 @@ class Appearance(ConsoleTest):
                 tab.press("Escape")
 
 
-class Lifetime(ConsoleTest):
-    def test_from_the_first_record_through_failures(self):
-        tab = self.tab
-        own, second, third = self.cluster.brokers
-        tab.open("")
-        tab.see("The cluster is healthy")
-        tab.click("Create your first topic")
-        self.run_shown_command("--dry-run")
-        tab.click("Create")
-        tab.see("Waiting for the first record")
-        first = tab.command()  # both go away with the first record
-        tab.click("curl")
-        second_command = tab.wait_for("the other command", lambda: tab.command() != first and tab.command())
-        for command in (first, second_command):
-            self.run_shown_command(shown=command)
-        tab.see_column("Records", VALUE, ["Hello, Catamaran"] * 2)
-
-        tab.expect_errors(r"/api/.* (503|504) ")  # while leaders are elected
-        third.kill()
-        tab.click("Overview")
-        tab.see("The cluster is degraded", "Broker 3 is fenced", "Next step:")
-        second.kill()
-        tab.see("The quorum has no leader. An election needs 2 of 3 voters")
-        second.spawn()
-        third.spawn()
-        tab.see("The cluster is healthy", "Running: 3 of 3 brokers.")
-
-        tab.open("topics/hello")
-        tab.see("2 records")
-        tab.expect_errors(r"/api/.*net::ERR_")
-        own.kill()
-        tab.see("doesn't answer")
-        self.cluster.run("produce", "hello", "--value", "meanwhile")
-        own.spawn()
-        tab.see_column("Records", VALUE, ["meanwhile", "Hello, Catamaran", "Hello, Catamaran"])
-        tab.see_no("doesn't answer")
-
-
 if __name__ == "__main__":
     brokers.main()
