@@ -345,7 +345,7 @@ class Administration(ConsoleTest):
         self.api.join("billing", "sales", "worker")
         tab.click("Reset offsets")
         tab.choose("Resume at", "The end")
-        tab.see("skips 15 records", "The group has 1 member.")
+        tab.see("skips up to 15 records", "The group has 1 member.")
         self.assertFalse(tab.evaluate("user.click('Reset offsets')"))
         tab.click("Fence the members: they join again and resume at the new offsets")
         tab.click("Reset offsets")
