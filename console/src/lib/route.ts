@@ -47,7 +47,7 @@ export function linkWith(changes: Params): string {
 }
 
 export function navigate(href: string): void {
-  history.pushState(null, "", href);
+  if (href !== location.hash) history.pushState(null, "", href);
   route.value = readRoute();
 }
 
@@ -56,3 +56,13 @@ export function setParams(changes: Params): void {
   history.replaceState(null, "", linkWith(changes));
   route.value = readRoute();
 }
+
+/** The properties of a link that changes parameters like setParams. It can still be opened in another tab. */
+export const linkInPlace = (changes: Params) => ({
+  href: linkWith(changes),
+  onClick: (event: MouseEvent) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    setParams(changes);
+  },
+});

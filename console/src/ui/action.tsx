@@ -21,7 +21,14 @@ export function useAttempt() {
       (thrown) => setState({ error: ApiError.of(thrown) }),
     );
   };
-  return { ...state, attempt };
+  const forgetError = () => setState((before) => (before.error ? {} : before));
+  return { ...state, attempt, forgetError };
+}
+
+/** For the `check` or `conditions` of an Action, if the target is no longer what the dialog shows. Refreshes the page. */
+export function refuseAsChanged(change: string): never {
+  refreshAll();
+  throw new ApiError("CHANGED", `${change} Your request wasn't sent.`);
 }
 
 interface ActionProps<T> {
@@ -32,6 +39,8 @@ interface ActionProps<T> {
   request: Post<T> | ((signal: AbortSignal) => Promise<T>);
   /** Runs before the request. If it returns false, nothing is sent, and the dialog stays open. */
   check?: (signal: AbortSignal) => Promise<boolean>;
+  /** Runs after `check`. Returns further fields for the request, with which the broker refuses it after a change. */
+  conditions?: (signal: AbortSignal) => Promise<object>;
   /** The same action on the command line. Undefined: the command line can't do it. */
   words: Words | undefined;
   input?: string;
@@ -59,7 +68,7 @@ export function Action<T>(props: ActionProps<T>) {
   const { request, confirm, isDangerous = confirm !== undefined } = props;
   const close = useClose();
   const [typed, setTyped] = useState("");
-  const { isRunning, error, attempt } = useAttempt();
+  const { isRunning, error, attempt, forgetError } = useAttempt();
   const isReady = !isRunning && !props.isBlocked && (confirm === undefined || typed === confirm);
 
   const [closing] = useState(() => new AbortController());
@@ -69,15 +78,19 @@ export function Action<T>(props: ActionProps<T>) {
 
   const submit = async () => {
     const { signal } = closing;
-    if (props.check && (!(await props.check(signal)) || signal.aborted)) return;
-    announce(props.done(await (typeof request === "function" ? request(signal) : send(request))));
+    if (props.check && !(await props.check(signal))) return;
+    const conditions = await props.conditions?.(signal);
+    if (signal.aborted) return;
+    const answer =
+      typeof request === "function" ? request(signal) : send({ ...request, body: { ...request.body, ...conditions } });
+    announce(props.done(await answer));
     close();
     if (props.next) navigate(props.next);
     refreshAll();
   };
   return (
     <Dialog title={props.title} style={props.isWide ? "wide" : undefined}>
-      <form onSubmit={submitting(() => isReady && attempt(submit))}>
+      <form onSubmit={submitting(() => isReady && attempt(submit))} onInput={forgetError}>
         <div class="stack">
           {props.children}
           {confirm !== undefined && <Input label={`Type ${confirm} to confirm`} value={typed} onChange={setTyped} />}

@@ -2,13 +2,14 @@ import type { Topic } from "catamaran/v1";
 import { type KeyPage, keysPath, type ListedKey, listKeys } from "../../api/keys";
 import { readEvents } from "../../api/records";
 import { bytes, duration, plural, sum } from "../../lib/format";
-import { linkWith, navigate, setParams, useParam } from "../../lib/route";
+import { linkInPlace, linkWith, navigate, setParams, useParam } from "../../lib/route";
 import { flag } from "../../lib/shell";
 import { Button } from "../../ui/button";
 import { Command } from "../../ui/command";
 import { Closing, Dialog, DialogButton } from "../../ui/dialog";
 import { Filter, submitting } from "../../ui/form";
-import { Badge, Card } from "../../ui/layout";
+import { Card } from "../../ui/layout";
+import { LiveBadge } from "../../ui/live_badge";
 import { Empty, Loaded } from "../../ui/states";
 import { PAGE_ROWS, Table } from "../../ui/table";
 import { Inline, keyOf, valueIn } from "../records/payload";
@@ -90,7 +91,7 @@ function KeyTable({ pages, hasLeases, isSearch }: { pages: KeyPage[]; hasLeases:
         {
           title: "Key",
           cell: (row) => (
-            <a class="data clipped" href={linkWith({ key: `_${row.id}` })}>
+            <a class="data clipped" {...linkInPlace({ key: `_${row.id}` })}>
               <Inline of={keyOf(row)} />
             </a>
           ),
@@ -124,7 +125,7 @@ export function Keys({ topic, table, canWrite }: { topic: Topic; table: TableSet
     [topic.topic_id, prefix, token],
   );
   const next = listed.data?.at(-1)?.next_page_token;
-  const lookUp = () => navigate(linkWith({ key: `_${textToBase64(prefix)}` }));
+  const lookUp = () => setParams({ key: `_${textToBase64(prefix)}` });
   return (
     <Card>
       <form class="toolbar" onSubmit={submitting(lookUp)}>
@@ -132,7 +133,7 @@ export function Keys({ topic, table, canWrite }: { topic: Topic; table: TableSet
         <Button disabled={!prefix}>Look up</Button>
       </form>
       <div class="toolbar status">
-        {isLive && <Badge tone={listed.error ? "warning" : "good"}>{listed.error ? "interrupted" : "live"}</Badge>}
+        {isLive && <LiveBadge hasFailed={!!listed.error} />}
         {listed.data && <Summary pages={firstPages(listed.data)} bytesMax={table.bytesMax} />}
         <div class="actions">
           <Button kind="quiet" icon={isLive ? "pause" : "play"} onClick={() => setParams({ paused: isLive ? 1 : "" })}>

@@ -1,13 +1,13 @@
 import type { ConfigEntry, ConfigOrigin } from "catamaran/v1";
 import type { Post } from "../../api/client";
-import type { Polled } from "../../api/poll";
+import { SELDOM, usePoll } from "../../api/poll";
 import { setParams, useParam } from "../../lib/route";
-import { NO_LIMIT, noLimitOf, unitOf, withoutUnit, withUnit } from "../../lib/units";
-import { Action } from "../../ui/action";
+import { NO_LIMIT, noLimitOf, unitOf, unitProblem, withoutUnit, withUnit } from "../../lib/units";
+import { Action, refuseAsChanged } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Checkbox, Filter, Input, Select, useFilter, useForm } from "../../ui/form";
 import { Badge, Card } from "../../ui/layout";
-import { Loaded } from "../../ui/states";
+import { Loaded, Notice } from "../../ui/states";
 import { Table } from "../../ui/table";
 import { type Question, useDeletionGuard } from "./deletion_guard";
 
@@ -18,11 +18,18 @@ interface Changes {
   remove_configs?: string[];
 }
 
+interface Described {
+  settings: Setting[];
+  /** Changes with each of the scope's settings. */
+  version?: string;
+}
+
 interface Scope {
   /** As `catamaran config` names it, such as "topic/orders". */
   name: string;
   /** The origin of the values that are set in this scope. */
   origin: ConfigOrigin;
+  load: (signal: AbortSignal) => Promise<Described>;
   update: (changes: Changes) => Post<unknown>;
   /** For a scope whose settings can delete records: how to ask the broker about that. */
   question?: (changes: Changes) => Question;
@@ -75,18 +82,29 @@ function ChangeSetting({ scope, setting }: { scope: Scope; setting: Setting }) {
   const choices = CHOICES.find(([pattern]) => pattern.test(name))?.[1];
   const changes = isReset ? { remove_configs: [name] } : { set_configs: { [name]: value } };
   const { warning, ...guard } = useDeletionGuard(scope.question?.(changes));
+  // The page's own version would also refuse this change after that of another setting.
+  const ifUnchanged = async (signal: AbortSignal) => {
+    const { settings, version } = await scope.load(signal);
+    const now = settings.find((each) => each.name === name)?.value;
+    if (now !== setting.value) refuseAsChanged(`${name} was changed to "${now}" since the page loaded it.`);
+    return { expected_version: version };
+  };
   return (
     <Action
       title={`Change ${name}`}
       verb={guard.confirm ? "Save anyway" : "Save"}
       request={scope.update(changes)}
       {...guard}
+      conditions={ifUnchanged}
       words={["config", isReset ? ["unset", scope.name, name] : ["set", scope.name, `${name}=${value}`]]}
       done={() => (isReset ? `Reset ${name}.` : `Changed ${name}.`)}
     >
       {setting.description && <p class="muted">{setting.description}</p>}
+      {setting.note && <Notice tone="info">{setting.note}</Notice>}
       {!isReset && choices && <Select<string> label="Value" options={choices} {...bind("text")} />}
-      {!isReset && !choices && <Input label="Value" hint={hint || undefined} {...bind("text")} />}
+      {!isReset && !choices && (
+        <Input label="Value" hint={hint || undefined} problem={unitProblem(name, text)} {...bind("text")} />
+      )}
       {setting.origin === scope.origin && <Checkbox label="Reset to the default" {...bind("isReset")} />}
       {warning}
     </Action>
@@ -117,16 +135,17 @@ function Value(setting: Setting) {
 const OWN = "Set here";
 const OTHERS = "Others";
 
-interface SettingsProps<T> extends Scope {
-  from: Polled<T>;
-  settings: (answer: T) => Setting[] | undefined;
+interface SettingsProps extends Scope {
   canChange: boolean;
   /** For a long list: the names under each heading. Other settings are shown only on request. */
   parts?: Record<string, RegExp>;
+  /** Adds to the broker's note on a setting. */
+  noteOn?: (name: string) => string | undefined;
 }
 
 /** The settings of a topic, group, broker or the cluster. Those that are set in this scope come first. */
-export function Settings<T>({ from, settings, canChange, parts, ...scope }: SettingsProps<T>) {
+export function Settings({ canChange, parts, noteOn, ...scope }: SettingsProps) {
+  const from = usePoll(scope.load, scope.name, SELDOM);
   const matches = useFilter();
   const isOwn = (setting: Setting) => setting.origin === scope.origin;
   const showsAll = useParam("all") === "1";
@@ -134,9 +153,10 @@ export function Settings<T>({ from, settings, canChange, parts, ...scope }: Sett
   const headings = [OWN, ...Object.keys(parts ?? {}), OTHERS];
   const partOf = (setting: Setting) =>
     isOwn(setting) ? OWN : (headings.find((heading) => parts?.[heading]?.test(setting.name)) ?? OTHERS);
-  const rows = (answer: T) =>
-    (settings(answer) ?? [])
+  const rows = ({ settings }: Described) =>
+    settings
       .filter((setting) => matches(setting.name) && !(hidesOthers && partOf(setting) === OTHERS))
+      .map((setting) => ({ ...setting, note: [setting.note, noteOn?.(setting.name)].join(" ").trim() }))
       .sort((a, b) => headings.indexOf(partOf(a)) - headings.indexOf(partOf(b)));
   return (
     <Card>

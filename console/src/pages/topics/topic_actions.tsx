@@ -4,7 +4,7 @@ import { useClusterRights, useRights } from "../../api/rights";
 import { duration, plural } from "../../lib/format";
 import { link } from "../../lib/route";
 import { flag } from "../../lib/shell";
-import { withoutUnit } from "../../lib/units";
+import { unitProblem, withoutUnit } from "../../lib/units";
 import { Action } from "../../ui/action";
 import { Input, Select, useForm } from "../../ui/form";
 import { Notice } from "../../ui/states";
@@ -19,6 +19,9 @@ const CLEANUP_POLICIES = {
   "compact,delete": "Both",
 };
 
+/** The cluster fills in the other settings that a table needs. */
+const TABLES = { "": "No table", read: "read: producers fill it", write: "write: with conditions and leases" };
+
 export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
   const [form, bind] = useForm({
     name: suggestion,
@@ -26,6 +29,7 @@ export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
     replicas: "",
     retention: "",
     cleanup: "" as keyof typeof CLEANUP_POLICIES,
+    table: "" as keyof typeof TABLES,
   });
   const { name, partitions, replicas } = form;
   const canCreateAny = useClusterRights().canChange("CREATE");
@@ -34,6 +38,7 @@ export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
   const settings = Object.entries({
     "retention.ms": withoutUnit("retention.ms", form.retention),
     "cleanup.policy": form.cleanup,
+    table: form.table,
   }).filter(([, value]) => value);
   const lacksUnit = /^\s*\d+\s*$/.test(form.retention) && Number(form.retention) < PLAIN_RETENTION_MS_MIN;
 
@@ -77,10 +82,17 @@ export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
           label="Retention"
           placeholder="Default"
           hint="Such as 12h or 30d. Or: no limit."
+          problem={unitProblem("retention.ms", form.retention)}
           {...bind("retention")}
         />
         <Select label="Cleanup" options={CLEANUP_POLICIES} {...bind("cleanup")} />
       </div>
+      <Select
+        label="Table"
+        options={TABLES}
+        hint="A table is a compacted topic whose keys can be looked up."
+        {...bind("table")}
+      />
       {lacksUnit && (
         <Notice tone="warning">
           Add a unit to the retention: ms, s, m, h or d. Without one, records would be deleted after{" "}
