@@ -15,6 +15,18 @@
 namespace catamaran::storage {
 namespace {
 
+// Somebody can have renamed another file over the open one, and the next start would get that. To
+// close a file with unsynced writes costs a sync of all files, so the last segment stays open while
+// its name has all its bytes.
+void ReopenByName(const SegmentView& segment, bool is_finished) {
+  PooledFile& file = segment.files->log;
+  const absl::StatusOr<FileInfo> named = segment.files->fs.Stat(file.path());
+  if (named.ok() && (is_finished || named->size < segment.bytes)) file.CloseWhenIdle();
+}
+
+}  // namespace
+namespace {
+
 uint32_t ExtendDigest(uint32_t digest, uint32_t binding) {
   char bytes[4];
   StoreBigEndian<uint32_t>(bytes, binding);
@@ -50,6 +62,7 @@ IndexEntry ScrubWork::FindBegin() const {
 
 absl::Status ScrubWork::Verify() {
   using Step = SegmentCursor::Step;
+  if (begins_segment) ReopenByName(segment, /*is_finished=*/use_segment_index);
   // Otherwise the page cache would answer for a disk that has lost the bytes.
   if (begins_segment) segment.files->log.Uncache(segment.bytes);
   IndexEntry& scrubbed = segment.files->scrubbed;

@@ -323,6 +323,9 @@ class HelmTest(unittest.TestCase):
         open_ports = {"type": "NodePort", "withoutLogin": True}
         for values, words in (
                 ({"replica": 5}, "replica"),
+                ({"terminationGracePeriodSeconds": 90}, "must be more than config.shutdown.timeout_ms"),
+                ({"config": {"shutdown": {"timeout_ms": "2min"}}}, "must be more than"),
+                ({"config": {"shutdown": {"timeout_ms": 120_000}}}, "must be more than"),
                 ({"resources": {"limit": {}}}, "limit"),
                 ({"affinity": {"nodeAfinity": {}}}, "nodeAfinity"),
                 ({"podLabels": {"app.kubernetes.io/name": "a"}}, "app.kubernetes.io/name"),

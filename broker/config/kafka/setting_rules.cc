@@ -137,6 +137,14 @@ void TranslateOldTimestampLimit(TranslationDraft* draft) {
                   " has no limit. Catamaran's default is 1 hour."));
 }
 
+void CheckSessionLimit(TranslationDraft* draft) {
+  constexpr std::string_view kKey = "group.max.session.timeout.ms";
+  constexpr int64_t kOurLimitMs = 1'800'000;
+  if (draft->Number(kKey) > kOurLimitMs)
+    draft->Say(kKey, KeyFate::kNoEqual,
+               "The limit is 30 minutes. Give members no higher session.timeout.ms.");
+}
+
 void NoteSaferDefaults(TranslationDraft* draft) {
   if (!draft->Has("default.replication.factor")) {
     draft->Note("New topics get up to 3 replicas by default. Kafka's default is 1.");
@@ -179,6 +187,7 @@ void TranslateSettings(TranslationDraft* draft) {
   TranslateLimits(draft);
   TranslateLeaderRebalance(draft);
   TranslateOldTimestampLimit(draft);
+  CheckSessionLimit(draft);
   NoteSaferDefaults(draft);
 }
 

@@ -148,8 +148,10 @@ void Giver::OnRead(const Asker& asker, absl::StatusOr<storage::ReadResult> read)
   if (asker.is_follower && !is_lost) return;  // a leader's refusal speaks for all replicas
   const bool is_corrupt = ReasonOf(read.status()) == Reason::kCorruptLog;
   if (is_corrupt && replica_.truncating()) return Answer(asker, {.verdict = Verdict::kDamaged});
-  if (replica_.truncating() || (!is_corrupt && ReasonOf(read.status()) != Reason::kStorageFailed))
-    return;
+  const bool is_read_error = ReasonOf(read.status()) == Reason::kStorageFailed &&
+                             !replica_.truncating() &&
+                             !replica_.log->damage().UndecidedAt(at).has_value();
+  if (!is_corrupt && !is_read_error) return;
   // The sender can't tell where the next batch begins. A read error counts only if it comes again.
   replica_.StartRead(replica_.log->damage().PlanDamageSurvey(at),
                      [this, asker](const std::optional<storage::DamagedRange>& range) {

@@ -32,7 +32,7 @@ void Repair::Begin() {
   had_waited_ = false;
   // A leader knows what its own epoch has committed, but not what the earlier ones have.
   const Offset inherited = log().EndOfEpoch(LeaderEpoch(replica_.epoch().value() - 1)).start_offset;
-  acknowledged_ = std::max(replica_.high_watermark, inherited);
+  acknowledged_ = std::max(replica_.high_watermark, std::min(inherited, replica_.should_end_at));
   AskAnew(State::kAsking);
 }
 

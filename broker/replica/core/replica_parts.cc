@@ -80,6 +80,7 @@ bool ReplicaParts::EndLog() {
     holes.Reload(end.cut);
     return true;
   }
+  replica.should_end_at = end.damaged;
   const bool takes_more = end.cut < end.damaged;  // other replicas have those batches
   if (takes_more) replica.remembered = {replica.Committed(), replica.KnownLogStart()};
   const storage::Cause cause = takes_more       ? storage::Cause::kElsewhere
@@ -166,6 +167,7 @@ void ReplicaParts::BeginRole() {
     if (!HasToCut(replica)) replica.kept_aside_from.reset();  // it will lack what is committed now
     role.emplace<Leader>(replica, scrubber, maintainer.deleting_to());
   } else if (replica.following()) {
+    replica.should_end_at = Offset(INT64_MAX);
     role.emplace<Follower>(replica, readers, scrubber);
   }
   if (!std::holds_alternative<Idle>(role)) scrubber.OnRoleBegun();
@@ -275,6 +277,7 @@ void ReplicaParts::OnMaintenanceDone(storage::MaintenanceJob job) {
     const Offset remembered = replica.remembered.end.end;
     if (status.ok() && replica.kept_aside_from.value_or(remembered) < remembered)
       replica.remembered = {};
+    if (status.ok()) replica.should_end_at = Offset(INT64_MAX);
     if (status.ok()) OnLoaded();
     if (!status.ok() && HasToCut(replica))
       replica.keep_aside_again = replica.now.mono + kKeepAsideAgainAfter;

@@ -153,6 +153,9 @@ struct ReplicaState {
   std::optional<Offset> kept_aside_from;  // until the log is truncated
   MonotonicTime keep_aside_again = {};    // after a failure
   std::optional<LogEnding> ends_at;
+  // A ruling has given up the records from here on, and earlier damage has kept the log from
+  // ending.
+  Offset should_end_at{INT64_MAX};
   bool might_be_last_copy = false;  // of some records, although the log was given up
   bool is_rival = false;            // see ReplicaCore
   bool has_made_way = false;        // see metadata::LogEnd

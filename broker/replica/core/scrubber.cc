@@ -387,7 +387,9 @@ void Scrubber::OnNewEpoch() {
 // Otherwise each return to the preferred leader would pass the lead around.
 void Scrubber::OnRoleBegun() {
   if (!replica_.is_compacted() || !known_.exists()) return;
-  if (replica_.leading()) known_.KeepLogUntil(replica_.now.mono + kFollowersTellWithin);
+  const bool has_led =
+      replica_.should_end_at < log().end();  // each try to end it restarts the role
+  if (replica_.leading() && !has_led) known_.KeepLogUntil(replica_.now.mono + kFollowersTellWithin);
   if (suspect_.has_value()) return;
   const std::optional<storage::DamagedRange>& first = known_.first_range();
   suspect_ = {first.has_value() ? first->from : log().log_start(), log().end()};

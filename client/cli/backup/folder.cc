@@ -180,6 +180,15 @@ std::set<int64_t> Folder::ListPoints() const {
   return numbers;
 }
 
+std::map<int64_t, std::string> Folder::ListCopies() const {
+  std::map<int64_t, std::string> copies;
+  for (const std::string& name : NamesIn(Cat(path_, "/", kRecordsFolder))) {
+    if (const auto number = NumberBetween(name, "", "-"))
+      copies[*number] = name.substr(name.find('-') + 1);
+  }
+  return copies;
+}
+
 absl::StatusOr<Manifest> Folder::LoadPoint(const Manifest& last, int64_t number) const {
   CATAMARAN_ASSIGN_OR_RETURN(std::optional<Manifest> point, Find(PointName(number)));
   const std::string path = Cat(path_, "/", PointName(number));
@@ -192,8 +201,10 @@ absl::StatusOr<Manifest> Folder::LoadPoint(const Manifest& last, int64_t number)
 
 std::string Folder::PathOfClusterFile(const Manifest& manifest, int64_t number) const {
   const std::string current = Cat(path_, "/", ClusterFileName(number));
-  if (!manifest.is_earlier || access(current.c_str(), F_OK) == 0) return current;
-  return Cat(path_, "/", kPointsFolder, "/", ClusterFileName(number));
+  const std::string earlier = Cat(path_, "/", kPointsFolder, "/", ClusterFileName(number));
+  if (!manifest.is_earlier) return current;
+  return access(earlier.c_str(), F_OK) != 0 && access(current.c_str(), F_OK) == 0 ? current
+                                                                                  : earlier;
 }
 
 absl::StatusOr<std::string> Folder::LoadClusterFile(const Manifest& manifest,
@@ -238,6 +249,13 @@ absl::Status Folder::FinishRun(const Manifest& manifest, std::optional<Manifest>
   const int64_t files_before = previous.has_value() ? previous->cluster_file : 0;
   if (previous.has_value()) {
     if (mkdir(points.c_str(), 0700) == 0) CATAMARAN_RETURN_IF_ERROR(SyncFolder(path_));
+    // An old copy keeps this file in the folder itself. `verify` names it if it's damaged.
+    if (manifest.file_sums.contains(files_before)) {
+      const absl::StatusOr<std::string> text = LoadClusterFile(*previous, files_before);
+      if (text.ok())
+        CATAMARAN_RETURN_IF_ERROR(
+            Store(Cat(kPointsFolder, "/", ClusterFileName(files_before)), *text));
+    }
     previous->forgotten.clear();
     previous->fronts.clear();
     CATAMARAN_RETURN_IF_ERROR(Store(PointName(previous->run), WriteManifest(*previous)));
@@ -264,9 +282,9 @@ absl::Status Folder::ReplaceManifest(const Manifest& manifest) const {
   return Store(kManifestName, WriteManifest(manifest));
 }
 
-absl::Status Folder::RemovePoints(const std::vector<int64_t>& numbers) const {
-  return RemoveFrom(Cat(path_, "/", kPointsFolder), [&numbers](std::string_view name) {
-    return std::binary_search(numbers.begin(), numbers.end(), NumberBetween(name, "", ".json"));
+absl::Status Folder::RemovePointsBefore(int64_t number) const {
+  return RemoveFrom(Cat(path_, "/", kPointsFolder), [number](std::string_view name) {
+    return NumberBetween(name, "", ".json").value_or(number) < number;
   });
 }
 

@@ -60,6 +60,7 @@ class Folder {
   absl::StatusOr<std::string> LoadClusterFile(const Manifest& manifest, int64_t number) const;
   // The former manifests, as they are stored. points.h reads them as the backup is now.
   std::set<int64_t> ListPoints() const;
+  std::map<int64_t, std::string> ListCopies() const;  // their topics, as their folders name them
   absl::StatusOr<Manifest> LoadPoint(const Manifest& last, int64_t number) const;
 
   // All of these sync what they write.
@@ -73,7 +74,7 @@ class Folder {
   // The steps of a pruning.
   absl::Status RemoveProgress() const;
   absl::Status ReplaceManifest(const Manifest& manifest) const;
-  absl::Status RemovePoints(const std::vector<int64_t>& numbers) const;
+  absl::Status RemovePointsBefore(int64_t number) const;
   absl::Status RemoveAllBut(const std::set<int64_t>& copies,
                             const std::set<int64_t>& cluster_files) const;
 

@@ -88,6 +88,7 @@ void FieldsOf(auto& field, Manifest& manifest) {
   field("copies", manifest.copies);
   field.Optional("feature_level", manifest.feature_level, int64_t{0});
   field.Optional("first_point", manifest.first_point, manifest.run);
+  field.Optional("pruned_before", manifest.pruned_before, int64_t{0});
   field.Optional("forgotten_copies", manifest.forgotten, {});
   std::vector<Front> fronts;
   for (const auto& [place, front] : manifest.fronts) fronts.push_back(front);
@@ -233,6 +234,12 @@ int64_t Manifest::FileBytesOf(const Copy& copy) const {
   return bytes;
 }
 
+bool Manifest::IsComplete() const {
+  return lacks.empty() && std::all_of(copies.begin(), copies.end(), [](const Copy& copy) {
+           return copy.ending != Ending::kNone || copy.lacks.empty();
+         });
+}
+
 void Manifest::DropUnusedFileSums() {
   std::set<int64_t> used = {cluster_file};
   for (const Copy& copy : copies) used.insert(copy.cluster_file);
@@ -262,7 +269,8 @@ absl::StatusOr<Manifest> ReadManifest(std::string_view text) {
   Manifest manifest;
   FieldsOf(reader, manifest);
   for (const Copy& copy : manifest.copies) reader.is_ok &= IsSound(copy, manifest);
-  reader.is_ok &= manifest.first_point <= manifest.run && manifest.run <= kRunsMax;
+  reader.is_ok &= std::max(manifest.first_point, manifest.pruned_before) <= manifest.run &&
+                  manifest.run <= kRunsMax;
   if (!reader.is_ok) return absl::DataLossError("isn't a valid manifest");
   return manifest;
 }

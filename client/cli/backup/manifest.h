@@ -107,6 +107,7 @@ struct Manifest {
   Offset FirstOffsetOf(const Copy& copy, size_t partition) const;
   int64_t RecordsOf(const Copy& copy) const;
   int64_t FileBytesOf(const Copy& copy) const;
+  bool IsComplete() const;
   void DropUnusedFileSums();
 
   Uuid backup_id;
@@ -122,10 +123,13 @@ struct Manifest {
 
   // Of the whole backup, so only those of the last point are stored.
   int64_t first_point = 0;         // the folder has each point from this one on
+  int64_t pruned_before = 0;       // earlier points don't count, even if their files are left
   std::vector<int64_t> forgotten;  // copies that earlier points name, and whose files are gone
   std::map<std::pair<int64_t, int32_t>, Front> fronts;  // by copy and partition
 
-  bool is_earlier = false;  // not stored: it isn't the last point
+  // Not stored.
+  bool is_earlier = false;                  // it isn't the last point
+  std::vector<std::string> removed_topics;  // somebody has removed their current copies
 };
 
 std::string WriteManifest(const Manifest& manifest);

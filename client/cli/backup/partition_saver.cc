@@ -42,6 +42,8 @@ class PartitionSaver {
   // After a rollback of the data directories, other records can have the same offsets and epochs.
   bool CompareLastBatch() {
     if (order_.target < saved_.end) return End(Ending::kTruncated);
+    const std::optional<Front>& front = order_.files.front;  // the topic has erased records again
+    if (front.has_value() && order_.log_start < front->start) return End(Ending::kTruncated);
     if (saved_.last_batch < Offset(0)) return true;
     const auto data = leaders_->Fetch(order_.name, {.offset = saved_.last_batch, .bytes_max = 1});
     if (ReasonOf(data.status()) == Reason::kOffsetOutOfRange) return true;

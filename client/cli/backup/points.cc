@@ -1,5 +1,7 @@
 #include "client/cli/backup/points.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <set>
 
@@ -22,6 +24,7 @@ absl::StatusOr<Points> Points::Open(const Folder& folder) {
   Points points(folder, std::move(last));
   std::set<int64_t> numbers = folder.ListPoints();
   numbers.erase(numbers.upper_bound(points.last_.run), numbers.end());
+  numbers.erase(numbers.begin(), numbers.lower_bound(points.last_.pruned_before));
   for (int64_t run = points.last_.first_point; run <= points.last_.run; ++run) numbers.insert(run);
   points.numbers_.assign(numbers.begin(), numbers.end());
   return points;
@@ -34,10 +37,16 @@ absl::StatusOr<Manifest> Points::Load(int64_t number) const {
   CATAMARAN_ASSIGN_OR_RETURN(Manifest point, folder_->LoadPoint(last_, number));
   point.fronts = last_.fronts;
   std::erase_if(point.copies, [&](const Copy& copy) {
-    if (!IsIn(last_.forgotten, copy.number)) return false;
+    // A run of 0.5.0 doesn't keep the list of forgotten copies.
+    const auto is_it = [&](const Copy& other) { return other.number == copy.number; };
+    const bool is_gone = copy.ending != Ending::kNone &&
+                         access(folder_->PathOf(copy).c_str(), F_OK) != 0 &&
+                         std::none_of(last_.copies.begin(), last_.copies.end(), is_it);
+    if (!is_gone && !IsIn(last_.forgotten, copy.number)) return false;
     point.forgotten.push_back(copy.number);
-    if (copy.ending == Ending::kNone)
-      point.lacks.push_back(Cat("The folder of topic ", copy.topic, " was removed."));
+    if (copy.ending != Ending::kNone) return true;
+    point.removed_topics.push_back(copy.topic);
+    point.lacks.push_back(Cat("The folder of topic ", copy.topic, " was removed."));
     return true;
   });
   return point;

@@ -13,27 +13,48 @@ constexpr int64_t kFeatureLevelOfFronts = 25;
 
 }  // namespace
 
-Pruner::Pruner(const Folder& folder, const Points& points, size_t removed)
-    : folder_(folder), points_(points), manifest_(points.last()) {
-  const std::vector<int64_t>& all = points.numbers();
-  const auto first = all.begin() + static_cast<ptrdiff_t>(std::min(removed, all.size() - 1));
-  removed_.assign(all.begin(), first);
-  kept_.assign(first, all.end());
-}
+absl::Status Pruner::Prepare(size_t removed) {
+  const std::vector<int64_t>& all = points_.numbers();
+  removed = std::min(removed, all.size() - 1);
+  const size_t count = SpareCompletePoint(removed);
+  plan_.keeps_more = count < removed;
+  plan_.removed_points.assign(all.begin(), all.begin() + static_cast<ptrdiff_t>(count));
+  plan_.kept_points.assign(all.begin() + static_cast<ptrdiff_t>(count), all.end());
+  const auto progress = folder_.FindProgress();
+  plan_.has_progress = progress.ok() && progress->has_value() && (*progress)->run > manifest_.run;
 
-absl::Status Pruner::Prepare() {
-  for (const int64_t number : kept_) {
+  TimestampMs first_kept = manifest_.saved_at;
+  for (const int64_t number : plan_.kept_points) {
     CATAMARAN_ASSIGN_OR_RETURN(Manifest point, points_.Load(number));
     if (number == manifest_.run) point.forgotten.clear();  // only earlier points name those
+    first_kept = std::min(first_kept, point.saved_at);
     Note(std::move(point));
   }
-  std::erase_if(needed_, [](const auto& each) { return !each.second.was_current; });
-  for (auto& [number, needed] : needed_) cluster_files_.merge(needed.cluster_files);
-  for (const Copy& copy : points_.last().copies) {
-    if (!needed_.contains(copy.number)) erased_.push_back(&copy);
-  }
+  PlanCopies(first_kept);
   PlanTrims();
   return absl::OkStatus();
+}
+
+size_t Pruner::SpareCompletePoint(size_t removed) const {
+  for (size_t index = points_.numbers().size(); removed > 0 && index-- > 0;) {
+    const absl::StatusOr<Manifest> point = points_.Load(points_.numbers()[index]);
+    if (point.ok() && point->IsComplete()) return std::min(index, removed);
+  }
+  return removed;
+}
+
+// An old copy can be from before the first point, or from an interrupted run. It then goes with the
+// points of its time.
+void Pruner::PlanCopies(TimestampMs first_kept) {
+  std::erase_if(needed_, [&](const auto& each) {
+    return !each.second.was_current && !plan_.removed_points.empty() &&
+           each.second.copy.saved_at < first_kept;
+  });
+  for (auto& [number, needed] : needed_) cluster_files_.merge(needed.cluster_files);
+  plan_.erased_copies = folder_.ListCopies();
+  std::erase_if(plan_.erased_copies, [this](const auto& each) {
+    return needed_.contains(each.first) || each.first > manifest_.last_copy;
+  });
 }
 
 void Pruner::Note(Manifest point) {
@@ -59,19 +80,21 @@ void Pruner::PlanTrims() {
         trims_.push_back({&needed.copy, i, needed.starts[i]});
     }
   }
-  awaits_upgrade_ = !trims_.empty() && manifest_.feature_level < kFeatureLevelOfFronts;
-  if (awaits_upgrade_) trims_.clear();
+  plan_.awaits_upgrade = !trims_.empty() && manifest_.feature_level < kFeatureLevelOfFronts;
+  if (plan_.awaits_upgrade) trims_.clear();
+  plan_.trimmed_partitions = std::ssize(trims_);
 }
 
 absl::StatusOr<std::vector<absl::Status>> Pruner::Run(Console* console) {
+  if (plan_.is_empty() && plan_.has_progress) return std::vector<absl::Status>();
   // An interrupted run would continue from a manifest that names what is erased now.
   CATAMARAN_RETURN_IF_ERROR(folder_.RemoveProgress());
-  manifest_.first_point = std::max(manifest_.first_point, kept_.front());
-  CATAMARAN_RETURN_IF_ERROR(folder_.ReplaceManifest(manifest_));
-  CATAMARAN_RETURN_IF_ERROR(folder_.RemovePoints(removed_));
   std::vector<absl::Status> failures = WriteFronts(console);
   ForgetCopies();
+  manifest_.pruned_before = plan_.kept_points.front();
+  manifest_.first_point = std::max(manifest_.first_point, manifest_.pruned_before);
   CATAMARAN_RETURN_IF_ERROR(folder_.ReplaceManifest(manifest_));
+  CATAMARAN_RETURN_IF_ERROR(folder_.RemovePointsBefore(manifest_.pruned_before));
 
   std::set<int64_t> copies;
   for (const auto& [number, needed] : needed_) {

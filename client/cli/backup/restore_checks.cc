@@ -58,6 +58,10 @@ absl::Status Restorer::Choose() {
     topic.source = {topic.copy.get(), file, name};
     topic.records = topic.saved_records = manifest_.RecordsOf(*copy);
     names.insert(copy->topic);
+    if (copy->ending != Ending::kNone)
+      clients_.console->Note(Cat("Copy ", copy->number, " of topic ", copy->topic, " (",
+                                 NameOf(copy->ending), ") has its state of ",
+                                 FormatTimestamp(copy->saved_at), "."));
   }
   // After a mistake, the latest copy can be of the empty topic that a producer has created.
   for (const Copy& other : manifest_.copies) {

@@ -282,10 +282,14 @@ class Saver {
         manifest_.file_sums.at(manifest_.cluster_file))
       return;
     absl::StatusOr<std::string> text = folder_.LoadClusterFile(*previous_, previous_->cluster_file);
-    const auto before = text.ok() ? cluster_file::ParseFile(*text) : text.status();
+    auto before = text.ok() ? cluster_file::ParseFile(*text) : text.status();
     if (!before.ok())
       return console_.Warn(
           Cat("Point ", previous_->run, " is damaged. ", DescribeFailure(before.status()).message));
+    if (before->topics.has_value()) {
+      std::erase_if(*before->topics, [this](const auto& each) { return IsExcluded(each.first); });
+      DropDangling(&*before);
+    }
     std::vector<std::string> names = Vanished(*before, model_);
     if (names.empty()) return;
     saved_.vanished = names;

@@ -129,11 +129,12 @@ absl::StatusOr<std::vector<const Copy*>> ChooseCopies(const Manifest& manifest,
     if (best == nullptr || best->ending != Ending::kNone) best = &copy;
   }
   for (const std::string& topic : topics) {
-    if (chosen.contains(topic)) continue;
-    return MakeError(
-        Reason::kUnknownTopic,
-        Cat("The backup has no copy ", number != 0 ? Cat(number, " ") : "", "of topic ",
-            Printable(topic), ". 'catamaran backup verify' lists its copies."));
+    if (chosen.contains(topic) && (number != 0 || !IsIn(manifest.removed_topics, topic))) continue;
+    return MakeError(Reason::kUnknownTopic,
+                     Cat("Point ", manifest.run, " of the backup has no copy ",
+                         number != 0 ? Cat(number, " ") : "", "of topic ", Printable(topic),
+                         ". 'catamaran backup verify' lists its copies, and the earlier points "
+                         "that --point restores."));
   }
   std::vector<const Copy*> copies;
   for (const auto& [topic, copy] : chosen) copies.push_back(copy);

@@ -345,10 +345,11 @@ terminal, the process group, all descriptors and the environment, and gets these
 | `catamaran` stays stopped | SIGKILL after 90% of `--ttl` |
 
 The times of `--ttl` count from when the last confirmed put was first sent. All processes that the
-command has started are stopped, except a daemon, which calls `setsid`. A signal that a program
-sends to the whole process group reaches the command twice. The exit code is the command's, or
-128 + N if the signal N has ended it. After a pause of the whole machine, the command can run for a
-moment without the lock, so whatever it writes to must compare the token.
+command has started are stopped, except a daemon, which calls `setsid`, and those of another user,
+as under `sudo`. A signal that a program sends to the whole process group reaches the command twice.
+The exit code is the command's, or 128 + N if the signal N has ended it. After a pause of the whole
+machine, the command can run for a moment without the lock, so whatever it writes to must compare
+the token.
 
 ## A cluster on this machine
 

@@ -39,16 +39,26 @@ std::optional<Descendants::Process> ReadProcess(const Descriptor& proc, int pid)
   return process;
 }
 
-bool DescendsFrom(const Descriptor& proc, int pid, int ancestor) {
+bool DescendsFrom(const Descriptor& proc, int pid, const Descendants& all) {
   for (int at = pid, steps = 0; at > 1 && steps < kAncestorsMax; ++steps) {
     const std::optional<Descendants::Process> process = ReadProcess(proc, at);
-    if (process.has_value() ? process->parent == ancestor : at == pid) return process.has_value();
+    if (!process.has_value() && at == pid) return false;
+    if (process.has_value() && process->parent == all.ancestor)
+      return std::find(all.others.begin(), all.others.end(), at) == all.others.end();
     at = process.has_value() ? process->parent : pid;  // an ancestor has ended, so it has new ones
   }
   return false;
 }
 
 }  // namespace
+
+bool Descendants::CanBeSeen() {
+  char name[16] = {};
+  int pid = 0;
+  std::from_chars(name, name + std::max<ssize_t>(readlink("/proc/self", name, sizeof(name)), 0),
+                  pid);
+  return pid == getpid();
+}
 
 // opendir() would allocate, and glibc has getdents64() only from 2.30 on.
 void Descendants::ForEach(absl::FunctionRef<void(const Process&)> visit) const {
@@ -64,7 +74,7 @@ void Descendants::ForEach(absl::FunctionRef<void(const Process&)> visit) const {
       const pid_t its_session = pid > 0 ? getsid(pid) : -1;
       if (its_session != session && its_session != first) continue;
       const std::optional<Process> process = ReadProcess(proc, pid);
-      if (process.has_value() && DescendsFrom(proc, pid, ancestor)) visit(*process);
+      if (process.has_value() && DescendsFrom(proc, pid, *this)) visit(*process);
     }
   }
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <span>
 
 #include "absl/functional/function_ref.h"
 
@@ -21,6 +22,8 @@ struct Descendants {
     std::array<char, 16> name = {};  // ends with a null byte
   };
 
+  // False: /proc is missing, or that of another namespace of pids.
+  static bool CanBeSeen();
   // It can miss one that is started meanwhile.
   void ForEach(absl::FunctionRef<void(const Process&)> visit) const;
   // Sends SIGKILL until none is left. Gives up on those that this user can't kill.
@@ -29,6 +32,7 @@ struct Descendants {
   int ancestor = 0;
   int session = 0;
   int first = 0;  // the command itself, which counts also with a session of its own
+  std::span<const int> others = {};  // children of the ancestor that aren't the command's
 };
 
 }  // namespace catamaran::cli

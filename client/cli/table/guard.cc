@@ -96,6 +96,15 @@ absl::Status GuardFailed(int error) {
 
 absl::StatusOr<std::unique_ptr<Guard>> Guard::Start(absl::FunctionRef<void()> command,
                                                     int of_command) {
+  if (!Descendants::CanBeSeen()) {
+    return MakeFailure(absl::StatusCode::kFailedPrecondition, "START_FAILED",
+                       "The command couldn't be stopped, since /proc doesn't show this process. "
+                       "The lock wasn't taken.",
+                       "Mount /proc.");
+  }
+  std::vector<int> inherited;
+  Descendants{.ancestor = getpid(), .session = getsid(0), .first = getpid()}.ForEach(
+      [&](const Descendants::Process& each) { inherited.push_back(each.pid); });
   sigset_t signals, before;
   sigemptyset(&signals);
   sigaddset(&signals, SIGCHLD);
@@ -122,6 +131,7 @@ absl::StatusOr<std::unique_ptr<Guard>> Guard::Start(absl::FunctionRef<void()> co
   signal(SIGCHLD, SIG_DFL);
   theirs = Descriptor();
   std::unique_ptr<Guard> guard(new Guard(pid, std::move(ours)));
+  guard->inherited_children_ = std::move(inherited);
   int first = -ESRCH;
   TEMP_FAILURE_RETRY(read(guard->link_.get(), &first, sizeof(first)));
   if (first < 0) return GuardFailed(-first);
@@ -142,6 +152,7 @@ std::optional<int> Guard::TakeExitCode() {
   if (size < 0 && errno == EAGAIN) return std::nullopt;
   // The guard was killed, and the first process with it. This process has adopted the others.
   processes_.ancestor = getpid();
+  processes_.others = inherited_children_;
   processes_.Kill();
   return kAfterSignal + SIGKILL;
 }

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -31,7 +32,7 @@ class Guard {
   // Replaces the last deadline. Never blocks.
   void KillAt(MonotonicTime deadline);
   // Of the command's first process, as a shell has it: 128 + N after the signal N. Never blocks.
-  // The descriptor reports() is readable when there is one.
+  // The descriptor reports() is readable when there is one. It also notices the guard's death.
   std::optional<int> TakeExitCode();
   int reports() const { return link_.get(); }
   // Ends the guard, which kills what is left. True: its deadline had passed.
@@ -44,6 +45,7 @@ class Guard {
   // Carries deadlines to the guard. The command's pid comes back, and later its exit code.
   Descriptor link_;
   Descendants processes_;
+  std::vector<int> inherited_children_;  // of the program that this process was before exec()
 };
 
 }  // namespace catamaran::cli

@@ -30,9 +30,12 @@ constexpr Duration kProgramWaitMax = std::chrono::milliseconds(200);
 constexpr Duration kLookForOthersEvery = std::chrono::milliseconds(20);
 constexpr std::string_view kTokenVariable = "CATAMARAN_TOKEN=";
 constexpr size_t kTokenDigitsMax = 20;
+constexpr int kFromTerminal = 0x80;  // added to a signal's number
 
 // Has a byte for each signal. It's never closed, since a handler might be running.
 std::atomic<int> g_signal_pipe[2] = {-1, -1};
+
+std::atomic<bool> g_had_ctrl_c = false;
 
 void NoteSignal(int number) {
   const int saved_errno = errno;
@@ -44,7 +47,8 @@ void NoteSignal(int number) {
 
 // The terminal signals the whole process group, except that it can hang up on a session's leader.
 void OnPassedSignal(int number, siginfo_t* info, void*) {
-  if (info->si_code != SI_KERNEL || number == SIGHUP) NoteSignal(number);
+  if (info->si_code == SI_KERNEL && number == SIGINT) g_had_ctrl_c = true;
+  NoteSignal(info->si_code == SI_KERNEL && number != SIGHUP ? number | kFromTerminal : number);
 }
 
 void CatchSignal(int number) {
@@ -168,7 +172,9 @@ void LockedProgram::Terminate() const {
 void LockedProgram::PassOn(int signal) const {
   const pid_t group = getpgid(guard_->processes().first);
   for (const Descendants::Process& each : Running()) {
-    if (end_.has_value() || each.group == group) kill(each.pid, signal);
+    const bool has_it = (signal & kFromTerminal) != 0 && each.group == getpgrp();
+    if (!has_it && (end_.has_value() || each.group == group))
+      kill(each.pid, signal & ~kFromTerminal);
   }
 }
 
@@ -189,8 +195,8 @@ void LockedProgram::Wake() { NoteSignal(0); }
 
 bool LockedProgram::Advance() {
   const MonotonicTime now = SystemClock().Now();
+  const std::optional<int> exit_code = guard_->TakeExitCode();
   if (!end_.has_value()) {
-    const std::optional<int> exit_code = guard_->TakeExitCode();
     if (!exit_code.has_value()) return true;
     end_.emplace().exit_code = *exit_code;
     grace_ends_ = now + options_.grace;
@@ -213,6 +219,12 @@ LockedProgram::End LockedProgram::Finish() {
   end_->is_by_guard = guard_->Dismiss();
   SetInterruptMode(InterruptMode::kExit);
   return *end_;
+}
+
+void LockedProgram::FollowInterrupt() const {
+  if (!g_had_ctrl_c || end_->exit_code != static_cast<int>(ExitCode::kInterrupted)) return;
+  signal(SIGINT, SIG_DFL);
+  raise(SIGINT);
 }
 
 }  // namespace catamaran::cli

@@ -46,6 +46,9 @@ class LockedProgram {
   // False once all its processes have ended. Stops those whose grace is over.
   bool Advance();
   End Finish();
+  // If Ctrl-C has ended the command, ends this process by that signal, too. A shell ends its loop
+  // or script only then.
+  void FollowInterrupt() const;
 
  private:
   std::vector<Descendants::Process> Running() const;

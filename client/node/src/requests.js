@@ -57,6 +57,10 @@ function checked(type, given) {
   const fields = {};
   for (const [name, value] of entriesOf(type.name, given)) {
     if (!Object.hasOwn(type.fields, name)) refuse('the field', name, `one of ${Object.keys(type.fields).join(', ')}`);
+    // A mistyped property would delete the key.
+    if (value === undefined && type.name === 'KeyChange' && name === 'value') {
+      refuse(name, value, 'a Buffer, or null to delete the key');
+    }
     if (value === null || value === undefined) continue;
     const field = type.fields[name].resolve();
     const rival = field.partOf?.oneof.find((other) => other in fields);

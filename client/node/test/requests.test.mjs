@@ -20,6 +20,7 @@ test('a request that protobuf would change in silence is refused', async () => {
     ['SecurityService/DeleteAcls', { filters: [{ effect: 'ALLOW' }] }, /ACL_EFFECT_ALLOW/],
     ['TopicService/PreviewDeletion', { topics: [{ before_offsets: { all: 1 } }] }, /a key of before_offsets/],
     ['SecurityService/DeleteAcls', { filters: {} }, /an array/],
+    ['TableService/WriteKeys', { topic: 't', changes: [{ key: Buffer.from('k'), value: undefined }] }, /null to delete/],
     ['ClusterService/WatchMetadata', {}, /without streams/],
     ['ListBrokers', {}, /BrokerService\/ListBrokers/],
   ];

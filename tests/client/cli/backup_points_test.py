@@ -191,20 +191,22 @@ class RestoreTest(PointsCase):
     def test_topics_are_left_out_and_repartition_topics_fail_no_run(self):
         side = self.side
         side.fill("scratch-1", "a")
+        side.cli("consume scratch-1 --group reader --num 1")
         side.fill("app-counts-repartition", "a", "-c retention.ms=-1")
         self.save()
         side.add("app-counts-repartition", "bc")
         side.cli("topic delete-records app-counts-repartition --partition 0 --before 2 --yes")
-        self.assertEqual([each["topic"] for each in side.ask("backup create FOLDER --exclude scratch-*")["copies"]],
-                         ["app-counts-repartition"])
+        run = side.ask("backup create FOLDER --exclude scratch-*")
+        self.assertEqual(([each["topic"] for each in run["copies"]], run["vanished"]), (["app-counts-repartition"], []))
         self.assertEqual(side.values(self.restore("app-counts-repartition")), "c")
         self.assertEqual(side.values(self.restore("scratch-1", "--point 1")), "a")
         self.assertIn("repeat --exclude", side.cli("backup create FOLDER --exclude a,b", code=USAGE))
+        self.assertIn("- copy 2 of topic scratch-1", side.cli("backup prune FOLDER --keep 1 --dry-run"))
 
     def test_a_folder_without_points_becomes_the_first_one(self):
         self.side.fill("cars", "a")
         self.save()
-        fields = b"log_start|missed_before|predates_compaction|feature_level|first_point|forgotten_copies|fronts"
+        fields = b"log_start|missed_before|predates_compaction|feature_level|first_point|pruned_before|forg.*?|fronts"
         self.edit_manifest(lambda text: re.sub(rb',\n *"(%s)": [^,\n]*' % fields, b"", text))
         self.assertEqual((self.has("first_point"), self.points()), (False, [1]))
         self.side.add("cars", "b")
@@ -233,7 +235,7 @@ class PruneTest(PointsCase):
         side = self.side
         side.cli("backup prune FOLDER", code=USAGE)
         side.cli("backup prune FOLDER --keep 1", code=USAGE)
-        self.assertIn("- copy 1 of topic gone (deleted, 1 record)", side.cli("backup prune FOLDER --keep 1 --dry-run"))
+        self.assertIn("- copy 1 of topic gone\n", side.cli("backup prune FOLDER --keep 1 --dry-run"))
         side.cli("backup prune FOLDER --keep 1 --before -1d --yes")
         side.cli("backup prune FOLDER --keep 2 --yes")
         self.assertEqual((self.points(), list(map(self.has, self.secrets))), ([2, 3], [True] * 4))
@@ -250,10 +252,34 @@ class PruneTest(PointsCase):
         before = self.directory / "before"
         shutil.copytree(self.folder, before)
         self.side.cli("backup prune FOLDER --keep 1 --yes")
-        shutil.copytree(before / "records", self.folder / "records", dirs_exist_ok=True)
+        for part in ("records", "points"):
+            shutil.copytree(before / part, self.folder / part, dirs_exist_ok=True)
         self.assertEqual((self.points(), self.has("erased-1")), ([3], True))
-        self.side.cli("backup prune FOLDER --keep 1")
+        self.side.cli("backup prune FOLDER --keep 1 --yes")
         self.assertEqual((self.points(), list(map(self.has, self.secrets))), ([3], [False] * 4))
+
+    def test_an_old_copy_goes_only_with_a_point(self):
+        shutil.rmtree(self.folder / "points")  # as in a folder that has begun without points
+        self.edit_manifest(lambda text: text.replace(b'"first_point": 1', b'"first_point": 3'))
+        self.side.cli("backup prune FOLDER --keep 1 --yes")
+        self.assertEqual(self.side.values(self.restore("gone")), "of-a-deleted-topic")
+
+    def test_the_last_complete_point_stays(self):
+        open_transaction(self.side.broker, "open", "people", "hidden")
+        self.side.cli("--timeout 1s backup create FOLDER", code=PARTIAL)
+        self.assertEqual(self.side.ask("backup prune FOLDER --keep 1 --yes")["kept_points"], [3, 4])
+
+    def test_a_point_whose_copy_was_removed_restores_no_other_one(self):
+        side = self.side
+        side.fill("gone", "x")
+        self.save()
+        side.cli("topic delete gone --purge --yes")
+        self.save()
+        shutil.rmtree(self.folder / "records/3-gone")
+        self.save()
+        self.assertEqual([point["complete"] for point in side.ask("backup verify FOLDER")["points"]][2:5],
+                         [True, False, True])
+        side.cli("backup restore FOLDER --point 4 --topic gone --yes", code=NOT_FOUND)
 
     def test_a_damaged_file_is_not_replaced(self):
         self.flip(self.folder / "records/2-people/0-1.records", 100)

@@ -407,6 +407,12 @@ class Locks(TableCase):
         self.assert_ends([pid])
         answer("echo code $?\n", "code 130")
         self.assertIsNone(self.entry("k"))
+        # `timeout` leaves the group that the terminal signals.
+        command = command.split("--exec")[0] + "--exec timeout 1h sh -c 'echo pid $$; exec tail -f /dev/null'"
+        pid = int(answer(f"for round in 1 2; do {command}; done\n", r"pid (\d+)\s")[1])
+        os.write(terminal, b"\x03")
+        self.assert_ends([pid])
+        answer("echo round $round\n", "round 1")
 
     def test_the_command_dies_with_its_guard(self) -> None:
         self.create()

@@ -70,6 +70,15 @@ class Scripts {
         {kWrite, kWrite, kWrite, kWrite, deletion, kUntilCheckpoint, Kill(kBroker1),
          StopAhead(kBroker0 | kBroker2), Hurt(0, ".log: missing"), Hurt(2, ".log: missing"),
          kStartAll});
+    // A compacted log can't end where it must, since damage hides that place. It can't repair its
+    // first segment either, so it has to make way.
+    Setting compacted = With(&Setting::compacts);
+    compacted.value_bytes = 900;
+    compacted.batches_per_segment = 4;
+    Add("compacted_leader_can_not_end", compacted,
+        {Keyed(0), Keyed(1), Keyed(0), Keyed(1), Keyed(0), Keyed(1), step::Compact{}, Keyed(2),
+         Keyed(3), StopAhead(kAllBrokers), Hurt(0, ".log: foreign file", 0),
+         Hurt(0, ".log: foreign file", -1), Hurt(0, ".log: cut, last byte", 0), kStartAll});
     // The damaged batch is deleted while the leader asks for it.
     Add("deletion_during_repair",
         {kWrite, Keyed(0, Content::kCommit), StopAhead(kAllBrokers),

@@ -37,6 +37,22 @@ TEST_F(LossesTest, ASurveyFindsWhereReadsSucceedAgain) {
   EXPECT_TRUE(h_.ReadBatches(Offset(20)).ok());
 }
 
+TEST_F(LossesTest, AScrubReadsTheFileThatWasRenamedOverAnOpenOne) {
+  const auto is_damaged = [this](Offset from) {
+    MaintenanceJob job = *h_.log().damage().TakeScrub(from, from + 20, 1 << 20, /*digest=*/0);
+    job.Run();
+    const bool found = job.scrubbed()->damaged;
+    return h_.log().FinishMaintenance(std::move(job)).ok() && found;
+  };
+  for (const Offset base : {Offset(40), Offset(80)}) {  // a finished segment, and the last one
+    ASSERT_FALSE(is_damaged(base));
+    const std::string path = "topic-3/" + SegmentFileName({base}, kLogSuffix);
+    const std::string older = ReadWholeFile(disk_, path, 1 << 20)->substr(0, batch_bytes_);
+    ASSERT_TRUE(WriteFileAtomically(disk_, path, older).ok());
+    EXPECT_TRUE(is_damaged(base));
+  }
+}
+
 TEST_F(LossesTest, TheEndIsKeptThroughItsTruncationAndAPowerFailure) {
   const std::vector<std::string> end = *h_.ReadBatches(Offset(60));
   ASSERT_TRUE(KeepAside(Offset(60)).ok());

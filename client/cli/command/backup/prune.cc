@@ -5,10 +5,13 @@
 namespace catamaran::cli {
 
 class BackupPrune : public Command {
+  using Plan = backup::Pruner::Plan;
+
   void Define(Flags& flags) override {
     flags.Help(
         "Remove a backup's oldest points in time, and erase what only they had: deleted topics, "
-        "deleted records and former settings. The last point always stays. It needs no cluster. "
+        "deleted records and former settings. The last point stays, and so does the last complete "
+        "one. It needs no cluster. "
         "Shows what it erases, and asks for confirmation. Exit code 8 if something stays that "
         "should be erased",
         "  catamaran backup prune /backups/log --before -30d\n"
@@ -42,15 +45,19 @@ class BackupPrune : public Command {
       CATAMARAN_ASSIGN_OR_RETURN(const size_t older, points.CountUpTo(*before_ - 1));
       removed = std::min(removed, older);
     }
-    backup::Pruner pruner(folder, points, removed);
-    CATAMARAN_RETURN_IF_ERROR(pruner.Prepare());
+    backup::Pruner pruner(folder, points);
+    CATAMARAN_RETURN_IF_ERROR(pruner.Prepare(removed));
+    const Plan& planned = pruner.plan();
+    if (planned.keeps_more)
+      console_->Warn(
+          Cat("Point ", planned.kept_points.front(), " stays, since no later one is complete."));
     std::vector<std::string> problems;
-    if (pruner.awaits_upgrade()) {
+    if (planned.awaits_upgrade) {
       problems.push_back(
           "Deleted records of topics that still exist stay in the folder, so that the previous "
           "release can read it. Finalize the cluster's upgrade, run a backup, and prune again.");
     }
-    const std::string plan = PlanOf(pruner);
+    const std::string plan = TextOf(planned);
     if (!dry_run_) {
       if (asks()) console_->WriteError(plan);
       if (!plan.empty()) CATAMARAN_RETURN_IF_ERROR(Confirm("Erase this for good?", "erased"));
@@ -60,7 +67,7 @@ class BackupPrune : public Command {
       }
     }
     for (const std::string& problem : problems) console_->Warn(Printable(problem));
-    return Show(ReportOf(pruner, asks() ? "" : plan, problems),
+    return Show(ReportOf(planned, asks() ? "" : plan, problems),
                 problems.empty() || dry_run_ ? ExitCode::kOk : ExitCode::kPartial);
   }
 
@@ -69,33 +76,33 @@ class BackupPrune : public Command {
                               : Cat("the points ", points.front(), " to ", points.back());
   }
 
-  static std::string PlanOf(const backup::Pruner& pruner) {
+  static std::string TextOf(const Plan& plan) {
+    if (plan.is_empty()) return "";
     std::string lines;
-    if (!pruner.removed_points().empty()) lines = Cat("- ", RangeOf(pruner.removed_points()), "\n");
-    for (const backup::Copy* copy : pruner.erased_copies()) {
-      lines += Cat("- copy ", copy->number, " of topic ", copy->topic, " (", NameOf(copy->ending),
-                   ", ", Plural(copy->Total().records, "record"), ")\n");
+    if (!plan.removed_points.empty()) lines = Cat("- ", RangeOf(plan.removed_points), "\n");
+    for (const auto& [number, topic] : plan.erased_copies) {
+      lines += Cat("- copy ", number, " of topic ", Printable(topic), "\n");
     }
-    if (const auto count = static_cast<int64_t>(pruner.trimmed_partitions()); count > 0)
-      lines += Cat("- the deleted records of ", Plural(count, "partition"), "\n");
+    if (plan.trimmed_partitions > 0)
+      lines += Cat("- the deleted records of ", Plural(plan.trimmed_partitions, "partition"), "\n");
+    if (plan.has_progress) lines += "- what an interrupted run has saved\n";
     return lines;
   }
 
-  Report ReportOf(const backup::Pruner& pruner, const std::string& plan,
+  Report ReportOf(const Plan& plan, const std::string& lines,
                   const std::vector<std::string>& problems) const {
     std::vector<int64_t> copies;
-    for (const backup::Copy* copy : pruner.erased_copies()) copies.push_back(copy->number);
+    for (const auto& [number, topic] : plan.erased_copies) copies.push_back(number);
     Report report;
-    report.document =
-        Members({{"dry_run", dry_run_},
-                 {"complete", problems.empty()},
-                 {"problems", problems},
-                 {"removed_points", pruner.removed_points()},
-                 {"kept_points", pruner.kept_points()},
-                 {"erased_copies", copies},
-                 {"trimmed_partition_count", static_cast<int64_t>(pruner.trimmed_partitions())}});
-    report.table = Cat(plan, "The backup ", dry_run_ ? "would keep " : "keeps ",
-                       RangeOf(pruner.kept_points()), ".\n");
+    report.document = Members({{"dry_run", dry_run_},
+                               {"complete", problems.empty()},
+                               {"problems", problems},
+                               {"removed_points", plan.removed_points},
+                               {"kept_points", plan.kept_points},
+                               {"erased_copies", copies},
+                               {"trimmed_partition_count", plan.trimmed_partitions}});
+    report.table = Cat(lines, "The backup ", dry_run_ ? "would keep " : "keeps ",
+                       RangeOf(plan.kept_points), ".\n");
     if (dry_run_) report.next = kRepeatForReal;
     return report;
   }

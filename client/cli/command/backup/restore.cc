@@ -68,7 +68,10 @@ class BackupRestore : public Command {
       return WrongUsage("--as and --copy need exactly one --topic.");
     if (!options_.topics.empty() && options_.sets_hashes)
       return WrongUsage("With --topic, no users are restored. Leave --password-hashes out.");
-    return ParseSettings(settings_, &options_.settings);
+    CATAMARAN_RETURN_IF_ERROR(ParseSettings(settings_, &options_.settings));
+    if (!options_.settings.contains("table")) return absl::OkStatus();
+    return WrongUsage(
+        "A restore keeps a table's kind. Change it afterwards, with 'catamaran topic alter'.");
   }
 
   Outcome Run() override {
@@ -86,6 +89,8 @@ class BackupRestore : public Command {
     backup::Restorer restorer(clients, folder, manifest, points.last(), options_);
     if (const auto refusals = restorer.Prepare(); !refusals.empty()) return Refuse(refusals);
     console_->EndProgress();
+    if (manifest.feature_level == 0 && manifest.run > 1 && !options_.includes_deleted)
+      console_->Warn("An earlier release has made this point, so deleted records come back, too.");
     WarnOfTrash(restorer);
     WarnOfTables(restorer, points.last());
     const std::string plan =
@@ -234,7 +239,7 @@ class BackupRestore : public Command {
 
   void WarnOfRetention(const backup::RestoredTopic& topic) {
     if (topic.held.empty()) return;
-    console_->Warn(Cat("Topic ", topic.source.name, " lacks its saved ", Join(topic.held, " and "),
+    console_->Warn(Cat("Topic ", topic.source.name, " lacks ", Join(topic.held, " and "),
                        ", which would delete restored records at once. When they can go, run "
                        "'catamaran topic alter ",
                        topic.source.name, " --set ", Join(topic.held, " --set "), "'."));

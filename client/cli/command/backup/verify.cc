@@ -61,7 +61,7 @@ class BackupVerify : public Command {
   // Newest first, since a copy has all files that it had at an earlier point. Sets `copies_`.
   Report ReadPoints(const backup::Folder& folder, const backup::Points& points) {
     std::vector<Row> rows;
-    std::set<int64_t> cluster_files;
+    std::set<std::string> cluster_files;
     for (auto number = points.numbers().rbegin(); number != points.numbers().rend(); ++number) {
       console_->Progress(Cat("Verifying point ", *number));
       absl::StatusOr<backup::Manifest> point = points.Load(*number);
@@ -70,7 +70,7 @@ class BackupVerify : public Command {
         continue;
       }
       const auto check = [&](int64_t file) {
-        if (!cluster_files.insert(file).second) return;
+        if (!cluster_files.insert(folder.PathOfClusterFile(*point, file)).second) return;
         if (const auto text = folder.LoadClusterFile(*point, file); !text.ok()) Note(text.status());
       };
       check(point->cluster_file);
@@ -80,7 +80,7 @@ class BackupVerify : public Command {
         copies_.try_emplace(copy.number, copy);
         topics += copy.ending == backup::Ending::kNone;
       }
-      const bool is_complete = LacksOf(*point).empty();
+      const bool is_complete = point->IsComplete();
       rows.push_back(
           {Column("POINT", "point", *number),
            Column("SAVED", "saved_at_ms", point->saved_at).As(FormatTimestamp(point->saved_at)),

@@ -82,7 +82,10 @@ class TableLock : public TableCommand {
     }
     Release(lease);
     if (was_stopped) return ExitCode::kLockLost;
-    if (!IsRefusal(renewal_failure_)) return static_cast<ExitCode>(end.exit_code);
+    if (!IsRefusal(renewal_failure_)) {
+      program_->FollowInterrupt();
+      return static_cast<ExitCode>(end.exit_code);
+    }
     console_->ShowFailure(LockLost(
         Cat("The command had ended with exit code ", end.exit_code, " before that was noticed.")));
     return ExitCode::kLockLost;

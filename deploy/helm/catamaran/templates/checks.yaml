@@ -4,6 +4,12 @@
 {{- if and (gt (int .replicas) 0) (lt (int .replicas) (int .founders)) }}
   {{- fail "replicas is less than founders, so the cluster can't start. For a single broker, set both to 1." }}
 {{- end }}
+{{- $timeout := ((include "catamaran.config" $ | fromYaml).shutdown).timeout_ms | default "30s" }}
+{{- $time := kindIs "string" $timeout | ternary (toString $timeout) (toString (int64 $timeout)) | lower | nospace }}
+{{- $unit := get (dict "" 1 "ms" 1 "s" 1000 "m" 60000 "min" 60000) (regexReplaceAll "^[0-9]*" $time "") }}
+{{- if and $unit (ge (mul (atoi (regexFind "^[0-9]*" $time)) $unit) (mul .terminationGracePeriodSeconds 1000)) }}
+  {{- fail "terminationGracePeriodSeconds must be more than config.shutdown.timeout_ms, or Kubernetes kills a broker while it stops." }}
+{{- end }}
 {{- if and .tls.certManager (or .tls.secret .tls.brokerSecret) }}
   {{- fail "Set either tls.certManager or your own tls.secret and tls.brokerSecret." }}
 {{- end }}

@@ -178,6 +178,12 @@ TEST(KafkaTranslation, TakesTheBrokersOwnKeys) {
   EXPECT_TRUE(Translated("broker.rack=a\\n[tls]").has_failed());
 }
 
+TEST(KafkaTranslation, ReportsSessionsThatAreTooLong) {
+  constexpr char kKey[] = "group.max.session.timeout.ms";
+  EXPECT_EQ(Translated(Cat(kKey, "=1800000")).of(kKey).fate, KeyFate::kNotNeeded);
+  EXPECT_EQ(Translated(Cat(kKey, "=1800001")).of(kKey).fate, KeyFate::kNoEqual);
+}
+
 TEST(KafkaTranslation, KeepsTheTimestampsOfOlderVersions) {
   constexpr char kAhead[] = "topic.message.timestamp.after.max.ms";
   EXPECT_EQ(Translated("node.id=1").setting(kAhead), "none");
