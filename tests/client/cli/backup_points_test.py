@@ -152,7 +152,8 @@ class RestoreTest(PointsCase):
         self.save()
         before = side.ask("cluster export")
         for line in ("group delete billing", "queue delete mails", "schema delete orders-value",
-                     "schema delete orders-value --permanent", "acl remove auditor --operation describe --topic orders"):
+                     "schema delete orders-value --permanent",
+                     "acl remove auditor --operation describe --topic orders"):
             side.cli(f"{line} --yes")
         self.assertRegex(self.save(), "vanished: subject orders-value, queue mails, group billing, the ACL .*auditor")
         self.assertNotIn("vanished", self.save())

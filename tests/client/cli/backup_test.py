@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`catamaran backup create`, `verify` and `restore`, against real brokers. K1 to K10 are in client/cli/backup/README.md.
+"""`catamaran backup create`, `verify` and `restore`, with real brokers. K1 to K10 are in client/cli/backup/README.md.
 
   backup_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 """
