@@ -198,7 +198,7 @@ bool LockedProgram::Advance() {
   const std::optional<int> exit_code = guard_->TakeExitCode();
   if (!end_.has_value()) {
     if (!exit_code.has_value()) return true;
-    end_.emplace().exit_code = *exit_code;
+    end_ = End{.exit_code = *exit_code};
     grace_ends_ = now + options_.grace;
   }
   const std::vector<Descendants::Process> others = Running();
